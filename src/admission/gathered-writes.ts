@@ -231,7 +231,7 @@ export class GatheredWrites<Command, Reply> {
       next += count;
       entry.isContinued = next < commands.length;
     }
-    // With those before it: if they are refused (connection/pause.ts), a later one might not be.
+    // With those before it: if they are refused (executor/pause.ts), a later one might not be.
     this.#close(caller);
     return (await Promise.all(parts)).flat();
   }

@@ -9,7 +9,7 @@ import {
   type ProtocolDoor,
   waitingDoor,
 } from "../net/listener/index.ts";
-import { MemberData, RedisDoor } from "../protocols/redis/index.ts";
+import { createExecutor, RedisDoor } from "../protocols/redis/index.ts";
 import type { Requests } from "../admission/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
@@ -55,7 +55,8 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
   const redis = servesRedis
     ? new RedisDoor({
         ...shared,
-        data: new MemberData(node, rng, clock, bytesMax, undefined, largeReplies),
+        admission: requests,
+        executor: createExecutor(node, rng, clock, { requestBytesMax: bytesMax, largeReplies }),
         writeBytesMax: config.operationSizeBytesMax,
         isStandalone: config.redisStandalone,
         listeners: redisListenersOf(config),

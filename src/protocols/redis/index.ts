@@ -1,35 +1,30 @@
-// redis: the front door for Redis clients.
+// redis: the Redis protocol.
 //
-// commands/ says what commands on data mean: pure functions over the keys of a transaction
-// (src/state/keyspace). A write is an operation in the log, which every member executes. A read
-// runs the same functions on the state of one member. Replies (resp/reply.ts) do not depend on the
-// protocol's version.
+// A write is an operation in the log, which every member executes. A read runs the same pure
+// functions on the state of one member. Each folder imports only those above it in this list:
 //
-// scripts/ is the engine for scripts: Lua in WebAssembly, loaded when the first one runs. Commands
-// get it from outside.
+//   resp/        parses requests and encodes replies
+//   commands/    the data commands, with scripting/ (Lua in WebAssembly) and rdb/ (dumps)
+//   executor/    runs data commands: as local reads, or batched into entries of the log
+//   acl/         a client's login and permissions, ACL rules and ACL LOG
+//   blocking/    clients that wait for elements, in one queue with those of other members
+//   tracking/    invalidations for client-side caches
+//   pubsub/      subscriptions and the delivery of messages
+//   export/      RDB files of a pinned revision
+//   statistics/  the figures of INFO, SLOWLOG and LATENCY
+//   session/     the state of a client, and the registry of clients
+//   admin/       the commands on the connection and the member
+//   connection/  the loop of one connection: requests in, replies out, in order
 //
-// The rest is what stands between a socket and the data:
+// front-end.ts accepts connections, and create-services.ts builds what they share. inspection.ts
+// lists keys and values for the dashboard.
 //
-//   connection/door.ts           takes connections over from the client port
-//   connection/connection.ts     the loop of one connection: requests in, answers out, in their
-//   order protocol/         bytes to requests, replies to bytes
-//   session/          what a connection remembers, and all commands that are not on data
-//   blocking/         clients that wait for elements, in one line with those of other members
-//   pubsub/           who hears which messages
-//   inspection.ts     shows the data to people, for the dashboard
-//   executor/data-access.ts    what connections need of the member behind them;
-//   executor/member-data.ts gives it executor/log-entries.ts    sends commands to the log, and
-//   again if their scripts need answers
-//
-// Commands on data that came in one read of the socket are executed together. A connection waits
-// for the answers to some before it executes the next ones, so each sees what those before it did.
-//
-// Limits: settings, statistics, CLIENT and PUBSUB are about one member, not about the cluster.
+// Limits: settings and statistics are those of one member, not of the cluster.
 
 export { commands } from "./commands/index.ts";
-export type * from "./executor/data-access.ts";
-export { RedisDoor } from "./connection/door.ts";
+export type * from "./executor/contract.ts";
+export { RedisDoor } from "./front-end.ts";
 export { Inspection } from "./inspection.ts";
-export { MemberData } from "./executor/member-data.ts";
+export { createExecutor } from "./executor/executor.ts";
 export { redisTransaction } from "./executor/operation.ts";
 export { readLuaFile } from "./scripting/lua-code.ts";

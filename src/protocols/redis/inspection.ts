@@ -2,7 +2,7 @@
 // commands that a client would send, with the rights of whoever looks, and only commands that read.
 
 import { type Caller, fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
-import type { DataAccess, DataCommand } from "./executor/data-access.ts";
+import type { CommandRunner, DataCommand } from "./executor/contract.ts";
 import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./resp/reply.ts";
 import { waitingCommands } from "./statistics/command-metrics.ts";
 
@@ -44,10 +44,10 @@ type Ask = (name: string, ...args: readonly (string | Uint8Array)[]) => DataComm
 export class Inspection {
   /** Their durations tell nothing of the member's speed. */
   readonly waitingCommands = waitingCommands;
-  readonly #data: Pick<DataAccess, "run">;
+  readonly #commands: Pick<CommandRunner, "run">;
 
-  constructor(data: Pick<DataAccess, "run">) {
-    this.#data = data;
+  constructor(commands: Pick<CommandRunner, "run">) {
+    this.#commands = commands;
   }
 
   /** How many keys each database has. */
@@ -110,7 +110,7 @@ export class Inspection {
   }
 
   async #run(caller: Caller, commands: readonly DataCommand[]): Promise<readonly Reply[]> {
-    const replies = await this.#data.run(caller, commands);
+    const replies = await this.#commands.run(caller, commands);
     const error = replies.find((reply) => reply instanceof ErrorReply);
     if (error !== undefined) {
       // The type of a key may have changed since it was asked for: then it is read anew later.

@@ -147,7 +147,7 @@ test.each([
     }
     send.call(this, sent);
   });
-  await redis.on(leader, (data) => data.transact(nobody, lines.map(commandOf), []));
+  await redis.on(leader, (data) => data.transactions.exec(nobody, lines.map(commandOf), []));
   await redis.cluster.run(500);
   expect([...speakers].toSorted().map((each) => each.split(" ")[0])).toEqual([
     "heartbeatRequest",

@@ -17,7 +17,7 @@ test.each([
   const redis = await RedisCluster.start(1);
   const { cluster } = redis;
   const { leader } = cluster;
-  await redis.on(leader, (data) => data.run(nobody, [commandOf(line)]));
+  await redis.on(leader, (data) => data.commands.run(nobody, [commandOf(line)]));
   // Simulated time stands still while a command runs. Here each takes 300 ms.
   const { clock } = leader.process as SimProcess;
   const monotonicMs = clock.monotonicMs.bind(clock);
@@ -32,7 +32,7 @@ test.each([
     return run.apply(this, args);
   });
   await redis.on(leader, async (data) => {
-    const send = () => data.transact(nobody, [commandOf(line)], []);
+    const send = () => data.transactions.exec(nobody, [commandOf(line)], []);
     await send();
     await Promise.all(Array.from({ length: 10 }, send));
   });

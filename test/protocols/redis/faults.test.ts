@@ -4,7 +4,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { nobody, system, utf8 } from "../../../src/base/index.ts";
 import type { Command } from "../../../src/protocols/redis/commands/command.ts";
 import { commands, loggedCommands } from "../../../src/protocols/redis/commands/index.ts";
-import type { Message } from "../../../src/protocols/redis/executor/data-access.ts";
+import type { Message } from "../../../src/protocols/redis/executor/contract.ts";
 import { KeyEntry } from "../../../src/state/keyspace/key-entry.ts";
 import { AlarmRequest, AlarmRequestAlarmAction, AlarmType } from "../../../src/wire/index.ts";
 import type { SimMember } from "../../sim/member.ts";
@@ -51,7 +51,7 @@ it("goes on after a faulty command, with the same state on all members, also whe
   const { leader, follower } = cluster;
   const heard: string[] = [];
   await redis.on(follower, (data) => {
-    data.follow(({ events }) => heard.push(...events.map(({ event }) => event)));
+    data.changes.subscribe(({ events }) => heard.push(...events.map(({ event }) => event)));
   });
   const failed = "ERR internal error, and nothing was changed";
   expect(await redis.run(leader, "SET a 1", "FAULTY a", "INCR a", "FAULTY b")).toEqual([
@@ -64,7 +64,7 @@ it("goes on after a faulty command, with the same state on all members, also whe
   expect(heard).toEqual(["new", "set", "incrby"]);
   const script = "redis.call('SET', 'c', 1) return redis.pcall('FAULTY', 'c')";
   const evaluated = { databaseIndex: 0, name: "eval", args: [script, "0"].map(utf8) };
-  const [reply] = await redis.on(leader, (data) => data.run(nobody, [evaluated]));
+  const [reply] = await redis.on(leader, (data) => data.commands.run(nobody, [evaluated]));
   expect(reply).toMatchObject({ message: failed });
   expect(await redis.run(follower, "GET c")).toEqual([null]);
 
@@ -93,8 +93,8 @@ it("fails a transaction as a whole, with its messages, when a command is faulty"
   const heard: Message[] = [];
   const transact = (messages: readonly Message[]) =>
     redis.on(leader, (data) => {
-      data.follow((happened) => heard.push(...happened.messages));
-      return data.transact(nobody, sent, [], undefined, messages);
+      data.changes.subscribe((changes) => heard.push(...changes.messages));
+      return data.transactions.exec(nobody, sent, [], undefined, messages);
     });
   await expect(transact([])).rejects.toThrow(/^EXECABORT .* internal error/);
   await expect(
@@ -108,7 +108,7 @@ it("tells a follower of changes that has failed that it may have missed some", a
   const { leader, follower } = redis.cluster;
   const heard: string[] = [];
   await redis.on(follower, (data) => {
-    data.follow(({ events }) => {
+    data.changes.subscribe(({ events }) => {
       heard.push(...events.map(({ event }) => event));
       if (heard.length === 3) {
         throw new TypeError("x is undefined");

@@ -9,7 +9,7 @@ async function world(...lines: readonly string[]): Promise<Inspection> {
   const data = new MemoryData();
   for (const line of lines) {
     const [name = "", ...args] = line.split(" ");
-    await data.run(nobody, [{ databaseIndex: 0, name, args: args.map(utf8) }]);
+    await data.commands.run(nobody, [{ databaseIndex: 0, name, args: args.map(utf8) }]);
   }
   return new Inspection(data);
 }

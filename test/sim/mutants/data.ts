@@ -92,7 +92,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "eviction-untold",
     bug: "subscribers and client-side caches do not hear of one of some evicted keys",
-    file: "src/protocols/redis/executor/happened.ts",
+    file: "src/protocols/redis/executor/change-feed.ts",
     find: "...eventsOfEvicted(result.evicted)",
     replace: "...eventsOfEvicted(result.evicted.slice(0, 3))",
     flags: ["--cache"],
@@ -100,7 +100,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "gap-untold",
     bug: "subscribers are not told that their member has skipped a part of the log",
-    file: "src/protocols/redis/executor/happened.ts",
+    file: "src/protocols/redis/executor/change-feed.ts",
     find: "return unknownChanges();",
     replace: "return undefined;",
     flags: ["--cache"],

@@ -76,7 +76,7 @@ export class Accounts {
     this.#marks.count("redis transfer by a script", has === undefined ? 0 : 1);
   }
 
-  /** Returns whether it has surely happened. */
+  /** Returns whether it has surely changes. */
   async #move(client: RedisClient, from: string, to: string): Promise<boolean> {
     const [take, give] = [`DECR ${from}`, `INCR ${to}`];
     const { call, done } =

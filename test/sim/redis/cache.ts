@@ -5,7 +5,7 @@
 // members know the last limit and stay below it.
 
 import { fromUtf8, newestFeatureLevel, SeededRng, system, utf8 } from "../../../src/base/index.ts";
-import type { Happened, Message } from "../../../src/protocols/redis/executor/data-access.ts";
+import type { Changes, Message } from "../../../src/protocols/redis/executor/contract.ts";
 import { type EvictionPolicy, evictionPolicies } from "../../../src/state/keyspace/index.ts";
 import type { SimMember } from "../member.ts";
 import { pick } from "../options.ts";
@@ -66,10 +66,10 @@ export class Cache {
     }
     const subscriber = new Subscriber(this.#order);
     this.#subscribers.set(door, subscriber);
-    door.data.follow((happened) =>
+    door.data.changes.subscribe((changes) =>
       this.#guard(() => {
-        subscriber.hear(happened);
-        this.#judgeEvictions(happened);
+        subscriber.hear(changes);
+        this.#judgeEvictions(changes);
       }),
     );
     return subscriber;
@@ -84,7 +84,7 @@ export class Cache {
     }
   }
 
-  #judgeEvictions({ events }: Happened): void {
+  #judgeEvictions({ events }: Changes): void {
     for (const { key } of events.filter(({ event }) => event === "evicted")) {
       const name = fromUtf8(key);
       demand(
@@ -123,7 +123,7 @@ export class Cache {
       lines,
       (door) =>
         this.#heardAt(door, text, () =>
-          door.data.transact(system, commandsOf(0, lines), [], undefined, messages),
+          door.data.transactions.exec(system, commandsOf(0, lines), [], undefined, messages),
         ),
       full,
     );
@@ -137,7 +137,9 @@ export class Cache {
   #publish(client: SimulatedClient): Promise<void> {
     const text = this.#nextText();
     const { call, done } = client.ask([`PUBLISH ${text}`], async (door) => {
-      await this.#heardAt(door, text, () => door.data.publish(system, messageOf(text)));
+      const { channel, text: bytes } = messageOf(text);
+      const command = { databaseIndex: 0, name: "publish", args: [channel, bytes] };
+      await this.#heardAt(door, text, async () => door.data.commands.run(system, [command]));
       return [];
     });
     this.#order.calls.set(text, call);
@@ -171,7 +173,7 @@ export class Cache {
     return client.ask(lines, async (door) => {
       const subscriber = this.#subscriberAt(door);
       let judge: ((writes: number) => boolean) | undefined;
-      const replies = await door.data.run(system, commandsOf(0, lines), () => {
+      const replies = await door.data.commands.run(system, commandsOf(0, lines), () => {
         judge = subscriber.beginRead(key);
       });
       const writes = Number(replies[0]) / (isList ? pushedPieces : piece.length);

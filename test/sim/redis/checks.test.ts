@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
-import type { Happened } from "../../../src/protocols/redis/executor/data-access.ts";
+import type { Changes } from "../../../src/protocols/redis/executor/contract.ts";
 import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import { Call } from "./client.ts";
 import { type CounterCall, faultOfCounter } from "./counters.ts";
@@ -203,7 +203,7 @@ describe("subscribers", () => {
   }
 
   /** A letter is a message, a longer word an event of the key `k`. */
-  function happenedOf(word: string): Happened {
+  function happenedOf(word: string): Changes {
     const [text, key] = [utf8(word), utf8("k")];
     return word.length === 1
       ? { events: [], messages: [{ channel: key, text, isSharded: false }] }

@@ -17,7 +17,7 @@ const askingIncrement =
 
 export interface CounterCall {
   readonly isIncrement: boolean;
-  /** What the client was told; undefined when it does not know what has happened. */
+  /** What the client was told; undefined when it does not know what has changes. */
   readonly value: number | undefined;
   readonly callMs: number;
   /** Infinity without an answer. */

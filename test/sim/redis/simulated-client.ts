@@ -1,30 +1,36 @@
-// A Redis client without its connection: it asks a member through `MemberData`, and waits for the
+// A Redis client without its connection: it asks a member through `Executor`, and waits for the
 // answer as long as its patience lasts.
 
 import {
   QuorateError,
   release03Level,
+  type Rng,
+  type SeededRng,
   StorageError,
   system,
   utf8,
 } from "../../../src/base/index.ts";
-import type { Rng, SeededRng } from "../../../src/base/index.ts";
+import type { QuorateNode } from "../../../src/node/index.ts";
 import { BlockedClients } from "../../../src/protocols/redis/blocking/blocked-clients.ts";
 import type { Wait } from "../../../src/protocols/redis/commands/command.ts";
-import { commands, MemberData } from "../../../src/protocols/redis/index.ts";
-import type { DataCommand, WatchedKey } from "../../../src/protocols/redis/index.ts";
-import type { ScriptEngine } from "../../../src/protocols/redis/commands/scripts/script-engine.ts";
 import { tooLarge } from "../../../src/protocols/redis/commands/limits.ts";
-import { LargeResults } from "../../../src/protocols/redis/executor/large-results.ts";
-import { MemberReads } from "../../../src/protocols/redis/executor/member-reads.ts";
+import type { ScriptEngine } from "../../../src/protocols/redis/commands/scripts/script-engine.ts";
+import { LargeResults } from "../../../src/protocols/redis/executor/chunked/large-results.ts";
+import { LookupRecorder } from "../../../src/protocols/redis/executor/lookup-recorder.ts";
+import { StateReads } from "../../../src/protocols/redis/executor/state-reads.ts";
 import { retryInSteps } from "../../../src/protocols/redis/executor/refused-writes.ts";
-import { luaEngine } from "../../../src/protocols/redis/scripting/engine.ts";
 import { runWith } from "../../../src/protocols/redis/executor/step-size.ts";
-import { ErrorReply } from "../../../src/protocols/redis/resp/reply.ts";
-import type { Reply } from "../../../src/protocols/redis/resp/reply.ts";
+import {
+  commands,
+  createExecutor,
+  type DataCommand,
+  type Executor,
+  type WatchedKey,
+} from "../../../src/protocols/redis/index.ts";
+import { ErrorReply, type Reply } from "../../../src/protocols/redis/resp/reply.ts";
+import { luaEngine } from "../../../src/protocols/redis/scripting/engine.ts";
 import { plain } from "../../protocols/redis/support/command-world.ts";
 import { textOf } from "../../protocols/redis/support/reply-text.ts";
-import type { QuorateNode } from "../../../src/node/index.ts";
 import type { SimMember } from "../member.ts";
 import { answerWithinMs } from "../options.ts";
 import type { SimProcess } from "../process.ts";
@@ -45,7 +51,7 @@ function commandOf(databaseIndex: number, [name, ...args]: Words): DataCommand {
 /** What clients find at each member; it gathers what they write at the same time. */
 export interface MemberDoor {
   readonly node: QuorateNode;
-  readonly data: MemberData;
+  readonly data: Executor;
   /** Sends a few rows in each part. */
   readonly results: LargeResults;
   readonly blocked: BlockedClients;
@@ -63,16 +69,28 @@ export class MemberDoors {
   at(process: SimProcess, node: QuorateNode, scripts: ScriptEngine | undefined): MemberDoor {
     let door = this.#doors.get(process);
     if (door === undefined) {
-      const data = new MemberData(node, this.#rng, process.clock, undefined, scripts);
+      const data = createExecutor(node, this.#rng, process.clock, { scripts });
       // Then the few keys of these clients are read in steps, too.
-      data.elementsAtOnceMax = this.#rng.below(2) === 0 ? 1 : data.elementsAtOnceMax;
-      data.follow(({ popped = [] }, isLate) => {
+      data.options.elementsAtOnceMax =
+        this.#rng.below(2) === 0 ? 1 : data.options.elementsAtOnceMax;
+      data.changes.subscribe(({ popped = [] }, isLate) => {
         for (const { reply } of isLate === true ? popped : []) {
           this.takenLate.add(String((plain(reply) as readonly unknown[])[1]));
         }
       });
-      const reads = new MemberReads(node, data, this.#rng, scripts ?? luaEngine);
-      const results = new LargeResults(data, reads, 3_000);
+      const reads = new StateReads({
+        node,
+        options: data.options,
+        rng: this.#rng,
+        scripts: scripts ?? luaEngine,
+        lookups: new LookupRecorder(node.keyUsage),
+      });
+      const results = new LargeResults(
+        data.commands,
+        () => data.waitQueues.memberStart,
+        reads,
+        3_000,
+      );
       door = { node, data, results, blocked: new BlockedClients(data, process.clock) };
       this.#doors.set(process, door);
     }
@@ -169,13 +187,15 @@ export class SimulatedClient implements RedisClient {
     watched: readonly WatchedKey[] = [],
   ): Asked {
     const commands = commandsOf(databaseIndex, lines);
-    return this.ask(lines, ({ data }) => data.transact(system, commands, watched));
+    return this.ask(lines, ({ data }) => data.transactions.exec(system, commands, watched));
   }
 
   transactInVain(databaseIndex: number, lines: readonly string[]): Asked {
     const commands = commandsOf(databaseIndex, lines);
     return this.ask(lines, ({ data, node }) =>
-      node.features.level < release03Level ? undefined : data.transact(system, commands, []),
+      node.features.level < release03Level
+        ? undefined
+        : data.transactions.exec(system, commands, []),
     );
   }
 
@@ -203,7 +223,7 @@ export class SimulatedClient implements RedisClient {
   ): Promise<readonly WatchedKey[] | undefined> {
     let watched: readonly WatchedKey[] | undefined;
     await this.ask(["WATCH", ...keys], async ({ data }) => {
-      watched = await data.watch(system, databaseIndex, keys.map(utf8));
+      watched = await data.transactions.watch(system, databaseIndex, keys.map(utf8));
       return [];
     }).done;
     return watched;
@@ -314,13 +334,13 @@ async function executeWaiting(door: MemberDoor, command: DataCommand, wait: Wait
 
 /** As a connection does it. */
 function execute(
-  data: MemberData,
+  data: Executor,
   commands: readonly DataCommand[],
   onReplies?: (at: number, replies: readonly Reply[]) => void,
 ): readonly Reply[] | Promise<readonly Reply[]> {
   const [first] = commands as [DataCommand];
-  const reply = commands.length === 1 ? data.replyAtOnce(first) : undefined;
+  const reply = commands.length === 1 ? data.commands.replyAtOnce(first) : undefined;
   return reply === undefined
-    ? data.run(system, commands, undefined, undefined, onReplies)
+    ? data.commands.run(system, commands, undefined, undefined, onReplies)
     : [reply];
 }

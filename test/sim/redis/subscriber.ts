@@ -6,7 +6,7 @@
 //   find exactly what it has heard of by then.
 
 import { fromUtf8 } from "../../../src/base/index.ts";
-import type { Happened } from "../../../src/protocols/redis/executor/data-access.ts";
+import type { Changes } from "../../../src/protocols/redis/executor/contract.ts";
 import { demand } from "../violation.ts";
 import type { Call } from "./client.ts";
 
@@ -52,7 +52,7 @@ export class Subscriber {
     this.#order = order;
   }
 
-  hear({ events, messages, isGap }: Happened): void {
+  hear({ events, messages, isGap }: Changes): void {
     this.#changes++;
     if (isGap === true) {
       this.gaps++;

@@ -5,7 +5,7 @@ import type { AuthReader } from "../../../node/handle.ts";
 import type { AclSelector } from "../../../wire/index.ts";
 import { mapReplyOf, type Reply, SetReply } from "../resp/reply.ts";
 import { channelPatterns, keyPatterns } from "./acl-patterns.ts";
-import { defaultUser } from "../connection/session.ts";
+import { defaultUser } from "./client-access.ts";
 
 interface ShownUser {
   readonly flags: readonly string[];

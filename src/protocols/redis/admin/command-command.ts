@@ -5,19 +5,24 @@ import { latin1, lowerCase, optionOf, syntaxError } from "../commands/arguments/
 import { categoriesOf, namesOf } from "../commands/categories.ts";
 import type { Command } from "../commands/command.ts";
 import { withFlags } from "../commands/key-access.ts";
+import type { Session } from "../session/session.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
+import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../resp/reply.ts";
 import {
-  type Answer,
+  type CommandEntry,
+  type CommandLookup,
   container,
+  type Context,
   fitsArity,
   type SessionCommand,
   type Subcommand,
 } from "./command.ts";
-import { type CommandEntry, type CommandTable, keysAmong, noKeys } from "./command-table.ts";
+import { keysAmong, noKeys } from "./command-table.ts";
 import { tipsOf } from "./command-tips.ts";
 import { keySpecificationsOf, shardChannelPositions } from "./key-specifications.ts";
-import type { Session } from "../connection/session.ts";
+
+type Parts = Pick<Context, "commands">;
 
 const unknownCommand = "ERR Invalid command specified";
 const verticalBar = 0x7c;
@@ -66,7 +71,7 @@ function tipsAndKeysOf(name: string, positions: Command["keys"]): Reply[] {
 }
 
 /** Of a command, or of a subcommand such as "client|list". */
-function describeNamed(commands: CommandTable, name: Uint8Array): Reply {
+function describeNamed(commands: CommandLookup, name: Uint8Array): Reply {
   const at = name.indexOf(verticalBar);
   const entry = commands.get(at < 0 ? name : name.subarray(0, at));
   const subcommand = at < 0 ? undefined : optionOf(name.subarray(at + 1));
@@ -75,8 +80,8 @@ function describeNamed(commands: CommandTable, name: Uint8Array): Reply {
 }
 
 /** The keys among the arguments of a command, which begin with its name. Throws ErrorReply. */
-function findKeys({ member }: Session, [name, ...args]: readonly Uint8Array[]) {
-  const entry = name === undefined ? undefined : member.commands.get(name);
+function findKeys(commands: CommandLookup, [name, ...args]: readonly Uint8Array[]) {
+  const entry = name === undefined ? undefined : commands.get(name);
   if (entry === undefined) {
     throw new ErrorReply(unknownCommand);
   }
@@ -92,12 +97,16 @@ function findKeys({ member }: Session, [name, ...args]: readonly Uint8Array[]) {
   return { name: entry.name, args, keys };
 }
 
-function getKeysAndFlags(session: Session, words: readonly Uint8Array[]): Answer {
-  const { name, args, keys } = findKeys(session, words);
+function getKeysAndFlags(
+  _session: Session,
+  words: readonly Uint8Array[],
+  { commands }: Parts,
+): Answer {
+  const { name, args, keys } = findKeys(commands, words);
   return withFlags(name, args, keys).map(([key, flags]) => [key, new SetReply(flags)]);
 }
 
-function listNames({ member }: Session, args: readonly Uint8Array[]): Answer {
+function listNames(_session: Session, args: readonly Uint8Array[], { commands }: Parts): Answer {
   const [filter, kind, value] = args;
   let isListed: Filter = () => true;
   if (filter !== undefined) {
@@ -106,7 +115,7 @@ function listNames({ member }: Session, args: readonly Uint8Array[]): Answer {
     }
     isListed = filterOf(optionOf(kind), value);
   }
-  return member.commands.entries.flatMap(namesOf).filter(isListed).map(utf8);
+  return commands.entries.flatMap(namesOf).filter(isListed).map(utf8);
 }
 
 /** `name` is that of the command or of a subcommand. */
@@ -128,8 +137,11 @@ function filterOf(kind: string, value: Uint8Array): Filter {
   }
 }
 
-function describeMany({ member }: Session, names: readonly Uint8Array[]): Answer {
-  const { commands } = member;
+function describeMany(
+  _session: Session,
+  names: readonly Uint8Array[],
+  { commands }: Parts,
+): Answer {
   if (names.length === 0) {
     return commands.entries.map((entry) => describe(entry));
   }
@@ -140,13 +152,15 @@ function describeMany({ member }: Session, names: readonly Uint8Array[]): Answer
 }
 
 /** Without names redis-cli asks for its help. At an error it shows its own, which tells more. */
-function documentation({ member }: Session, names: readonly Uint8Array[]): Answer {
+function documentation(
+  _session: Session,
+  names: readonly Uint8Array[],
+  { commands }: Parts,
+): Answer {
   if (names.length === 0) {
     throw new ErrorReply("ERR name the commands of which you want to know");
   }
-  const entries = names
-    .map((name) => member.commands.get(name))
-    .filter((each) => each !== undefined);
+  const entries = names.map((name) => commands.get(name)).filter((each) => each !== undefined);
   return new MapReply(
     entries.flatMap(({ name, onData, onSession }) => {
       const group = onData?.group ?? onSession?.group ?? "generic";
@@ -161,7 +175,7 @@ const subcommands: readonly Subcommand[] = [
     name: "count",
     arity: 2,
     doc: "Return the number of commands.",
-    execute: ({ member }) => member.commands.entries.length,
+    execute: (_session, _args, { commands }) => commands.entries.length,
   },
   {
     name: "info",
@@ -189,7 +203,7 @@ const subcommands: readonly Subcommand[] = [
     arity: -3,
     usage: "<full-command>",
     doc: "Return the keys among the arguments of a command.",
-    execute: (session, words) => findKeys(session, words).keys,
+    execute: (_session, words, { commands }) => findKeys(commands, words).keys,
   },
   {
     name: "getkeysandflags",
@@ -205,6 +219,8 @@ const withSubcommand = container("command", "server", ["loading", "stale"], subc
 export const commandCommand: SessionCommand = {
   ...withSubcommand,
   arity: -1,
-  execute: (session, args) =>
-    args.length === 0 ? describeMany(session, []) : withSubcommand.execute(session, args),
+  execute: (session, args, context) =>
+    args.length === 0
+      ? describeMany(session, [], context)
+      : withSubcommand.execute(session, args, context),
 };

@@ -4,16 +4,7 @@
 import { optionOf } from "../commands/arguments/arguments.ts";
 import type { Command } from "../commands/command.ts";
 import { keysOf } from "../commands/rights.ts";
-import type { SessionCommand, Subcommand } from "./command.ts";
-
-export interface CommandEntry {
-  readonly name: string;
-  readonly arity: number;
-  readonly subcommands: Command["subcommands"];
-  /** Undefined for a command on data, which `onData` is then. */
-  readonly onSession: SessionCommand | undefined;
-  readonly onData: Command | undefined;
-}
+import type { CommandEntry, CommandLookup, SessionCommand, Subcommand } from "./command.ts";
 
 interface Slot {
   readonly name: Uint8Array;
@@ -26,7 +17,7 @@ const bucketCount = 1_024;
 /** Longer names do not exist. */
 const hashedBytesMax = 32;
 
-export class CommandTable {
+export class CommandTable implements CommandLookup {
   readonly entries: readonly CommandEntry[];
   readonly #buckets: readonly Slot[][] = Array.from({ length: bucketCount }, () => []);
   /** What was found last; the parser gives the same bytes for the same name. */

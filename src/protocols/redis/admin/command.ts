@@ -3,8 +3,11 @@
 
 import { fromUtf8 } from "../../../base/index.ts";
 import { optionOf } from "../commands/arguments/arguments.ts";
+import type { Command } from "../commands/command.ts";
+import type { Session } from "../session/session.ts";
+import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
-import type { Session } from "../connection/session.ts";
+import type { Services } from "./services.ts";
 
 export type SessionCommandGroup =
   "connection" | "server" | "transactions" | "pubsub" | "cluster" | "sentinel";
@@ -24,18 +27,6 @@ export type SessionCommandFlag =
   | "movablekeys"
   | "allow_busy";
 
-/** Messages that a command sends beside or instead of a reply: a push each. */
-export class Pushes {
-  readonly messages: readonly (readonly Reply[])[];
-
-  constructor(messages: readonly (readonly Reply[])[]) {
-    this.messages = messages;
-  }
-}
-
-/** Undefined for a command that answers nothing. */
-export type Answer = Reply | Pushes | undefined;
-
 export interface SessionCommand {
   /** In lower case. */
   readonly name: string;
@@ -47,7 +38,11 @@ export interface SessionCommand {
   readonly keys?: readonly [first: number, last: number, step: number];
   readonly subcommands?: readonly Subcommand[];
   /** `args` are without the name. May throw ErrorReply. */
-  execute(session: Session, args: readonly Uint8Array[]): Answer | Promise<Answer>;
+  execute(
+    session: Session,
+    args: readonly Uint8Array[],
+    context: Context,
+  ): Answer | Promise<Answer>;
 }
 
 export interface Subcommand {
@@ -63,14 +58,37 @@ export interface Subcommand {
   /** Among users with roles, for root alone. */
   readonly isForRoot?: boolean;
   /** `args` are without both names. */
-  execute(session: Session, args: readonly Uint8Array[]): Answer | Promise<Answer>;
+  execute(
+    session: Session,
+    args: readonly Uint8Array[],
+    context: Context,
+  ): Answer | Promise<Answer>;
+}
+
+export interface CommandEntry {
+  readonly name: string;
+  readonly arity: number;
+  readonly subcommands: Command["subcommands"];
+  /** Undefined for a command on data, which `onData` is then. */
+  readonly onSession: SessionCommand | undefined;
+  readonly onData: Command | undefined;
+}
+
+export interface CommandLookup {
+  readonly entries: readonly CommandEntry[];
+  get(name: Uint8Array): CommandEntry | undefined;
+}
+
+/** What handlers are called with. */
+export interface Context extends Services {
+  readonly commands: CommandLookup;
 }
 
 export function wrongArity(name: string): ErrorReply {
   return new ErrorReply(`ERR wrong number of arguments for '${name}' command`);
 }
 
-export function notPermitted({ user }: Session, name: string): ErrorReply {
+export function notPermitted({ access: { user } }: Session, name: string): ErrorReply {
   return new ErrorReply(`NOPERM User ${user} has no permissions to run the '${name}' command`);
 }
 
@@ -100,7 +118,7 @@ export function container(
     group,
     flags,
     subcommands,
-    execute: (session, [first = new Uint8Array(0), ...rest]) => {
+    execute: (session, [first = new Uint8Array(0), ...rest], context) => {
       const subcommand = byName.get(optionOf(first).toLowerCase());
       if (subcommand === undefined) {
         const upper = name.toUpperCase();
@@ -110,11 +128,11 @@ export function container(
       if (!fitsArity(subcommand.arity, rest.length + 2)) {
         throw wrongArity(`${name}|${subcommand.name}`);
       }
-      if (subcommand.isForRoot === true && !session.mayAdminister(name, [first])) {
+      if (subcommand.isForRoot === true && !session.access.mayAdminister(name, [first])) {
         throw notPermitted(session, `${name}|${subcommand.name}`);
       }
       session.lastCommand = `${name}|${subcommand.name}`;
-      return subcommand.execute(session, rest);
+      return subcommand.execute(session, rest, context);
     },
   };
 }

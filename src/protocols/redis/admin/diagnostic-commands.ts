@@ -4,10 +4,12 @@
 import { afterAtLeast, fromUtf8, ownValue, utf8 } from "../../../base/index.ts";
 import { parseDouble } from "../commands/arguments/floats.ts";
 import { parseSamples } from "../commands/keys/memory-usage.ts";
+import type { Session } from "../session/session.ts";
+import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.ts";
-import { type Answer, container, type SessionCommand, type Subcommand } from "./command.ts";
+import { container, type SessionCommand, type Subcommand } from "./command.ts";
 import { memoryStatistics } from "./memory-statistics.ts";
-import type { Session } from "../connection/session.ts";
+import type { Services } from "./services.ts";
 
 const seeMetrics = new VerbatimReply("Figures of the memory are under /metrics.\n");
 
@@ -15,17 +17,30 @@ function nothing(name: string, answer: Reply, arity = -2): Subcommand {
   return { name, arity, doc: "Accepted, with nothing to do or tell.", execute: () => answer };
 }
 
-function usage(session: Session, [key, ...options]: readonly Uint8Array[]): Promise<Answer> {
-  const { databaseIndex, member, caller } = session;
-  const usage = member.data.usage(caller, databaseIndex, key as Uint8Array, parseSamples(options));
+function usage(
+  session: Session,
+  [key, ...options]: readonly Uint8Array[],
+  { executor }: Pick<Services, "executor">,
+): Promise<Answer> {
+  const { databaseIndex, caller } = session;
+  const usage = executor.keyspace.usage(
+    caller,
+    databaseIndex,
+    key as Uint8Array,
+    parseSamples(options),
+  );
   // The read may bring a change of the rules with it.
   const args = [utf8("usage"), key as Uint8Array];
-  return usage.then((sizeBytes) => session.acl?.denialOf("memory", args) ?? sizeBytes);
+  return usage.then((sizeBytes) => session.access.acl?.denialOf("memory", args) ?? sizeBytes);
 }
 
-function pauseConnection({ member }: Session, [seconds]: readonly Uint8Array[]): Promise<Answer> {
+function pauseConnection(
+  _session: Session,
+  [seconds]: readonly Uint8Array[],
+  { clock }: Pick<Services, "clock">,
+): Promise<Answer> {
   const delayMs = Math.max(0, Math.min(60, parseDouble(seconds as Uint8Array))) * 1_000;
-  return new Promise((resolve) => void afterAtLeast(member.clock, delayMs, () => resolve("OK")));
+  return new Promise((resolve) => void afterAtLeast(clock, delayMs, () => resolve("OK")));
 }
 
 const accepted = [

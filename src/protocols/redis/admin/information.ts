@@ -2,12 +2,12 @@
 
 import { totalmem } from "node:os";
 import { databasesMax, scriptDatabase } from "../../../state/keyspace/index.ts";
-import { viewReplication } from "./cluster/cluster-view.ts";
-import type { Session } from "../connection/session.ts";
-import { redisVersion } from "./version.ts";
+import type { Session } from "../session/session.ts";
+import type { Services } from "./services.ts";
+import { redisVersion } from "../version.ts";
 
 type Fields = readonly (readonly [name: string, value: string | number])[];
-type Section = (session: Session) => Fields | Promise<Fields>;
+type Section = (services: Services, session: Session) => Fields | Promise<Fields>;
 
 const units = ["B", "K", "M", "G", "T"];
 
@@ -16,46 +16,46 @@ function human(bytes: number): string {
   return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 2)}${units[power]}`;
 }
 
-const server: Section = ({ member, link }) => {
-  const uptimeSeconds = Math.floor((member.clock.monotonicMs() - member.sinceMs) / 1_000);
+const server: Section = ({ clock, instance }, { link }) => {
+  const uptimeSeconds = Math.floor((clock.monotonicMs() - instance.sinceMs) / 1_000);
   return [
     ["redis_version", redisVersion],
     ["redis_mode", "standalone"],
     ["os", `${process.platform} ${process.arch}`],
     ["arch_bits", 64],
     ["process_id", process.pid],
-    ["run_id", member.runId],
+    ["run_id", instance.runId],
     ["tcp_port", link.localAddress.slice(link.localAddress.lastIndexOf(":") + 1)],
-    ["server_time_usec", Math.floor(member.clock.wallMs() * 1_000)],
+    ["server_time_usec", Math.floor(clock.wallMs() * 1_000)],
     ["uptime_in_seconds", uptimeSeconds],
     ["uptime_in_days", Math.floor(uptimeSeconds / 86_400)],
     ["hz", 10],
   ];
 };
 
-const clients: Section = ({ member }) => {
-  const sessions = [...member.sessions.values()];
+const clients: Section = ({ blocked, clients: connected, executor, instance, tracking }) => {
+  const sessions = connected.all();
   const watching = sessions.filter(({ watched }) => watched.size > 0);
   return [
     ["connected_clients", sessions.length],
-    ["maxclients", member.connections.max],
-    ["blocked_clients", member.blocked.count + member.pause.clients.size],
-    ["tracking_clients", member.tracking.counts.clients],
+    ["maxclients", instance.connectionsMax],
+    ["blocked_clients", blocked.count + executor.pause.clients.size],
+    ["tracking_clients", tracking.counts.clients],
     ["pubsub_clients", sessions.filter(({ isSubscriber }) => isSubscriber).length],
     ["watching_clients", watching.length],
     ["total_watched_keys", watching.reduce((sum, { watched }) => sum + watched.size, 0)],
-    ["total_blocking_keys", member.blocked.keyCount],
-    ["total_blocking_keys_on_nokey", member.blocked.groupKeyCount],
+    ["total_blocking_keys", blocked.keyCount],
+    ["total_blocking_keys_on_nokey", blocked.groupKeyCount],
   ];
 };
 
 /** What is used is the data, for which the limit is; the process has only caches in memory. */
-const memory: Section = async ({ member, caller }) => {
+const memory: Section = async ({ executor, node, samples }, { caller }) => {
   const countScripts = { databaseIndex: scriptDatabase, name: "dbsize", args: [] };
-  const [scripts] = await member.data.run(caller, [countScripts]);
+  const [scripts] = await executor.commands.run(caller, [countScripts]);
   const rssBytes = process.memoryUsage.rss();
-  const { sizeInUseBytes, limits } = member.requests.handle.dataQuota;
-  const peakBytes = member.samples.peakBytes();
+  const { sizeInUseBytes, limits } = node.dataQuota;
+  const peakBytes = samples.peakBytes();
   return [
     ["used_memory", sizeInUseBytes],
     ["used_memory_human", human(sizeInUseBytes)],
@@ -81,12 +81,12 @@ const memory: Section = async ({ member, caller }) => {
 };
 
 /** All is on disk when it is acknowledged. */
-const persistence: Section = ({ member }) => [
+const persistence: Section = ({ clock }) => [
   ["loading", 0],
   ["async_loading", 0],
   ["rdb_changes_since_last_save", 0],
   ["rdb_bgsave_in_progress", 0],
-  ["rdb_last_save_time", Math.floor(member.clock.wallMs() / 1_000)],
+  ["rdb_last_save_time", Math.floor(clock.wallMs() / 1_000)],
   ["rdb_last_bgsave_status", "ok"],
   ["aof_enabled", 1],
   ["aof_rewrite_in_progress", 0],
@@ -94,12 +94,16 @@ const persistence: Section = ({ member }) => [
   ["aof_last_write_status", "ok"],
 ];
 
-const stats: Section = ({ member }) => {
-  const { statistics, subscriptions } = member;
-  const tracking = member.tracking.counts;
-  const [total, before] = [member.totals, statistics.totalsBefore];
-  const { perSecond } = member.samples;
-  const { hits, misses } = member.data.lookups;
+const stats: Section = ({
+  executor,
+  samples,
+  statistics,
+  subscriptions,
+  tracking: { counts: tracking },
+}) => {
+  const { totals } = statistics;
+  const { perSecond } = samples;
+  const { hits, misses } = executor.lookups;
   return [
     ["total_connections_received", statistics.connections],
     ["total_commands_processed", statistics.commands],
@@ -108,9 +112,9 @@ const stats: Section = ({ member }) => {
     ["total_net_output_bytes", statistics.outputBytes],
     ["instantaneous_input_kbps", (perSecond.inputBytes / 1024).toFixed(2)],
     ["instantaneous_output_kbps", (perSecond.outputBytes / 1024).toFixed(2)],
-    ["rejected_connections", total.refusedConnections - before.refusedConnections],
-    ["expired_keys", total.expiredKeys - before.expiredKeys],
-    ["evicted_keys", total.evictedKeys - before.evictedKeys],
+    ["rejected_connections", totals.refusedConnections],
+    ["expired_keys", totals.expiredKeys],
+    ["evicted_keys", totals.evictedKeys],
     ["keyspace_hits", hits],
     ["keyspace_misses", misses],
     ["pubsub_channels", subscriptions.nameCount("channels")],
@@ -128,8 +132,8 @@ const stats: Section = ({ member }) => {
   ];
 };
 
-const replication: Section = async (session) => {
-  const { self, leader, followers, hasLeader, offset } = await viewReplication(session);
+const replication: Section = async ({ topology }, { link }) => {
+  const { self, leader, followers, hasLeader, offset } = await topology.viewReplication(link);
   const rows = followers
     .filter(({ isDown }) => !isDown)
     .map(
@@ -160,14 +164,14 @@ const cpu: Section = () => {
   ];
 };
 
-const keyspace: Section = async ({ member, caller }) => {
-  const sizes = await member.data.run(
+const keyspace: Section = async ({ executor }, { caller }) => {
+  const sizes = await executor.commands.run(
     caller,
     Array.from({ length: databasesMax }, (_, databaseIndex) => {
       return { databaseIndex, name: "dbsize", args: [] };
     }),
   );
-  const expiring = await member.data.expiringKeys(caller);
+  const expiring = await executor.keyspace.expiringKeys(caller);
   return sizes.flatMap((size, index) => {
     const { count = 0, averageLeftMs = 0 } = expiring.get(index) ?? {};
     return typeof size === "number" && size > 0
@@ -176,8 +180,8 @@ const keyspace: Section = async ({ member, caller }) => {
   });
 };
 
-const commandStatistics: Section = ({ member }) =>
-  [...member.statistics.byCommand.commands].map(([name, figures]) => {
+const commandStatistics: Section = ({ statistics }) =>
+  [...statistics.byCommand.commands].map(([name, figures]) => {
     const { calls, rejected, failed } = figures;
     const microseconds = Math.round(figures.microseconds);
     const each = (calls === 0 ? 0 : microseconds / calls).toFixed(2);
@@ -187,12 +191,12 @@ const commandStatistics: Section = ({ member }) =>
     return [`cmdstat_${name}`, value] as const;
   });
 
-const errorStatistics: Section = ({ member }) =>
-  [...member.statistics.byCommand.errors].map(
+const errorStatistics: Section = ({ statistics }) =>
+  [...statistics.byCommand.errors].map(
     ([code, count]) => [`errorstat_${code}`, `count=${count}`] as const,
   );
 
-const latencyStatistics: Section = ({ member: { settings, statistics } }) => {
+const latencyStatistics: Section = ({ settings, statistics }) => {
   const percentiles = settings.get("latency-tracking-info-percentiles");
   if (settings.get("latency-tracking") === "no" || percentiles === "") {
     return [];
@@ -228,14 +232,18 @@ const sections = new Map<string, Section>([
 ]);
 
 /** `asked` are names of sections in upper case; the usual ones when there are none. */
-export async function information(session: Session, asked: readonly string[]): Promise<string> {
+export async function information(
+  session: Session,
+  asked: readonly string[],
+  services: Services,
+): Promise<string> {
   const isAll = asked.includes("ALL") || asked.includes("EVERYTHING");
   const isDefault = asked.length === 0 || asked.includes("DEFAULT");
   const shown: string[] = [];
   for (const [name, section] of sections) {
     const isUsual = isDefault && !onRequest.has(name);
     if (isAll || isUsual || asked.includes(name.toUpperCase())) {
-      const fields = await section(session);
+      const fields = await section(services, session);
       const lines = fields.map(([field, value]) => `${field}:${value}\r\n`);
       shown.push(`# ${name}\r\n${lines.join("")}`);
     }

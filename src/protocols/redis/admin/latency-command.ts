@@ -5,7 +5,9 @@ import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.t
 import type { CommandFigures } from "../statistics/command-statistics.ts";
 import type { LatencyEvent } from "../statistics/latency-monitor.ts";
 import { container } from "./command.ts";
-import type { RedisMember } from "../connection/member.ts";
+import type { Services } from "./services.ts";
+
+type Parts = Pick<Services, "clock" | "latency" | "statistics">;
 
 const barColumns = 50;
 
@@ -19,25 +21,25 @@ function ago(seconds: number): string {
   return `${Math.floor(seconds / size)}${unit}`;
 }
 
-function nowSeconds({ clock }: RedisMember): number {
+function nowSeconds({ clock }: Parts): number {
   return Math.floor(clock.wallMs() / 1_000);
 }
 
 /** A line for each sample, the newest last. */
-function graph(member: RedisMember, name: string, { samples, maxMs }: LatencyEvent): string {
+function graph(parts: Parts, name: string, { samples, maxMs }: LatencyEvent): string {
   const high = Math.max(...samples.map(({ elapsedMs }) => elapsedMs));
   const low = Math.min(...samples.map(({ elapsedMs }) => elapsedMs));
   const lines = samples.map(({ seconds, elapsedMs }) => {
     const bar = "#".repeat(Math.max(1, Math.round((elapsedMs / high) * barColumns)));
-    const when = `${ago(nowSeconds(member) - seconds)} ago`;
+    const when = `${ago(nowSeconds(parts) - seconds)} ago`;
     return `${when.padStart(8)} ${String(elapsedMs).padStart(8)} ms ${bar}\n`;
   });
   const head = `${name} - high ${high} ms, low ${low} ms (all time high ${maxMs} ms)\n`;
   return head + lines.join("");
 }
 
-function report(member: RedisMember): string {
-  const { events, thresholdMs } = member.latency;
+function report(parts: Parts): string {
+  const { events, thresholdMs } = parts.latency;
   if (thresholdMs === 0) {
     return (
       "Nothing is recorded: latency-monitor-threshold is 0.\n" +
@@ -50,7 +52,7 @@ function report(member: RedisMember): string {
   const lines = [...events].map(([name, { samples, maxMs }]) => {
     const sum = samples.reduce((total, { elapsedMs }) => total + elapsedMs, 0);
     const last = samples.at(-1);
-    const when = ago(nowSeconds(member) - (last?.seconds ?? 0));
+    const when = ago(nowSeconds(parts) - (last?.seconds ?? 0));
     return (
       `${name}: ${samples.length} seconds with slow ones, ${Math.round(sum / samples.length)} ms ` +
       `on average, ${maxMs} ms at worst, the last one ${when} ago.\n`
@@ -68,7 +70,7 @@ function histogramOf(name: string, { calls, latency }: CommandFigures): Reply[] 
 }
 
 /** Of the commands that were called; a name stands for its subcommands too. */
-function histograms({ statistics }: RedisMember, args: readonly Uint8Array[]): Reply {
+function histograms({ statistics }: Parts, args: readonly Uint8Array[]): Reply {
   const names = args.map((arg) => fromUtf8(arg).toLowerCase());
   const isAsked = (name: string): boolean =>
     names.length === 0 || names.some((each) => name === each || name.startsWith(`${each}|`));
@@ -89,8 +91,8 @@ export const latencyCommand = container(
       name: "latest",
       arity: 2,
       doc: "Return the last sample of each event, and its highest.",
-      execute: ({ member }) =>
-        [...member.latency.events].map(([name, { samples, maxMs }]) => {
+      execute: (_session, _args, parts) =>
+        [...parts.latency.events].map(([name, { samples, maxMs }]) => {
           const last = samples.at(-1);
           return [utf8(name), last?.seconds ?? 0, last?.elapsedMs ?? 0, maxMs];
         }),
@@ -100,8 +102,8 @@ export const latencyCommand = container(
       arity: 3,
       usage: "<event>",
       doc: "Return the samples of an event: a time, and the milliseconds of the slowest then.",
-      execute: ({ member }, [name = new Uint8Array(0)]) =>
-        (member.latency.events.get(fromUtf8(name))?.samples ?? []).map((sample) => [
+      execute: (_session, [name = new Uint8Array(0)], parts) =>
+        (parts.latency.events.get(fromUtf8(name))?.samples ?? []).map((sample) => [
           sample.seconds,
           sample.elapsedMs,
         ]),
@@ -111,34 +113,34 @@ export const latencyCommand = container(
       arity: 3,
       usage: "<event>",
       doc: "Return the samples of an event as bars.",
-      execute: ({ member }, [given = new Uint8Array(0)]) => {
+      execute: (_session, [given = new Uint8Array(0)], parts) => {
         const name = fromUtf8(given);
-        const event = member.latency.events.get(name);
+        const event = parts.latency.events.get(name);
         if (event === undefined) {
           throw new ErrorReply(`ERR No samples available for event '${name}'`);
         }
-        return new VerbatimReply(graph(member, name, event));
+        return new VerbatimReply(graph(parts, name, event));
       },
     },
     {
       name: "doctor",
       arity: 2,
       doc: "Return what was slow, in words.",
-      execute: ({ member }) => new VerbatimReply(report(member)),
+      execute: (_session, _args, parts) => new VerbatimReply(report(parts)),
     },
     {
       name: "reset",
       arity: -2,
       usage: "[<event> ...]",
       doc: "Remove the samples of these events, or of all.",
-      execute: ({ member }, names) => member.latency.reset(names.map(fromUtf8)),
+      execute: (_session, names, parts) => parts.latency.reset(names.map(fromUtf8)),
     },
     {
       name: "histogram",
       arity: -2,
       usage: "[<command> ...]",
       doc: "Return how many calls took up to how many microseconds.",
-      execute: ({ member }, names) => histograms(member, names),
+      execute: (_session, names, parts) => histograms(parts, names),
     },
   ],
 );

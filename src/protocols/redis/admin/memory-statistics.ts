@@ -2,8 +2,9 @@
 
 import { utf8 } from "../../../base/index.ts";
 import { databasesMax } from "../../../state/keyspace/index.ts";
+import type { Session } from "../session/session.ts";
 import { DoubleReply, MapReply, type Reply } from "../resp/reply.ts";
-import type { Session } from "../connection/session.ts";
+import type { Services } from "./services.ts";
 
 /** What is allocated is the data on disk, so the parts that Redis counts as overhead are 0. */
 const overheads = [
@@ -18,14 +19,18 @@ const overheads = [
   "overhead.total",
 ];
 
-export async function memoryStatistics({ member, caller }: Session): Promise<Reply> {
+export async function memoryStatistics(
+  { caller }: Session,
+  _args: readonly Uint8Array[],
+  { executor, node, samples }: Pick<Services, "executor" | "node" | "samples">,
+): Promise<Reply> {
   const counting = Array.from({ length: databasesMax }, (_, databaseIndex) => {
     return { databaseIndex, name: "dbsize", args: [] };
   });
-  const sizes = await member.data.run(caller, counting);
+  const sizes = await executor.commands.run(caller, counting);
   const keys = sizes.reduce<number>((sum, size) => sum + (typeof size === "number" ? size : 0), 0);
-  const usedBytes = member.requests.handle.dataQuota.sizeInUseBytes;
-  const peakBytes = member.samples.peakBytes();
+  const usedBytes = node.dataQuota.sizeInUseBytes;
+  const peakBytes = samples.peakBytes();
   const fields: readonly (readonly [string, Reply])[] = [
     ["peak.allocated", peakBytes],
     ["total.allocated", usedBytes],

@@ -3,7 +3,7 @@
 
 import { optionOf } from "../commands/arguments/arguments.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
-import type { Session } from "../connection/session.ts";
+import type { Session } from "../session/session.ts";
 
 const noDebugger = "ERR there is no debugger for scripts";
 

@@ -2,18 +2,23 @@
 
 import { fromUtf8, QuorateError, utf8 } from "../../../base/index.ts";
 import { optionOf, syntaxError } from "../commands/arguments/arguments.ts";
-import type { Lookups } from "../executor/data-access.ts";
+import type { Session } from "../session/session.ts";
+import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, MapReply, VerbatimReply } from "../resp/reply.ts";
 import { administer } from "./administration.ts";
-import { type Answer, container, type SessionCommand } from "./command.ts";
-import { information } from "./information.ts";
-import { Statistics } from "../connection/member.ts";
-import type { Session } from "../connection/session.ts";
+import { container, type SessionCommand } from "./command.ts";
+import { applySettings } from "./config/apply-settings.ts";
 import { SettingError } from "./config/setting-kinds.ts";
 import { sharedSettings } from "./config/settings.ts";
+import { information } from "./information.ts";
+import type { Services } from "./services.ts";
 
-async function setSettings(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
-  const { member } = session;
+async function setSettings(
+  session: Session,
+  args: readonly Uint8Array[],
+  services: Services,
+): Promise<Answer> {
+  const { node, renewedWrites, settings } = services;
   if (args.length % 2 !== 0) {
     throw new ErrorReply(syntaxError);
   }
@@ -23,18 +28,18 @@ async function setSettings(session: Session, args: readonly Uint8Array[]): Promi
     given.push([fromUtf8(name).toLowerCase(), fromUtf8(value)]);
   }
   try {
-    const checked = member.settings.check(given);
+    const checked = settings.check(given);
     const shared = sharedSettings(checked);
     if (shared !== undefined) {
-      const result = await administer(session, ["config", "set"], (caller) =>
-        member.requests.handle.dataQuota.changeSettings(caller, shared),
+      const result = await administer(session, ["config", "set"], renewedWrites, (caller) =>
+        node.dataQuota.changeSettings(caller, shared),
       );
       if (result.kind === "error") {
         throw new QuorateError(result.code);
       }
     }
-    member.settings.remember(checked);
-    member.applySettings();
+    settings.remember(checked);
+    applySettings(services);
   } catch (error) {
     throw error instanceof SettingError ? new ErrorReply(error.message) : error;
   }
@@ -51,7 +56,8 @@ const configCommand = container(
       arity: -3,
       usage: "<pattern> ...",
       doc: "Return the settings that match, with their values.",
-      execute: ({ member }, patterns) => new MapReply(member.settings.matching(patterns).map(utf8)),
+      execute: (_session, patterns, { settings }) =>
+        new MapReply(settings.matching(patterns).map(utf8)),
     },
     {
       name: "set",
@@ -64,9 +70,8 @@ const configCommand = container(
       name: "resetstat",
       arity: 2,
       doc: "Begin to count anew what INFO reports.",
-      execute: ({ member }) => {
-        member.statistics = new Statistics(member.totals);
-        Object.assign(member.data.lookups, { hits: 0, misses: 0 } satisfies Lookups);
+      execute: (_session, _args, { statistics }) => {
+        statistics.reset();
         return "OK";
       },
     },
@@ -81,8 +86,12 @@ const configCommand = container(
   ],
 );
 
-function time({ member }: Session): Answer {
-  const nowMs = member.clock.wallMs();
+function time(
+  _session: Session,
+  _args: readonly Uint8Array[],
+  { clock }: Pick<Services, "clock">,
+): Answer {
+  const nowMs = clock.wallMs();
   const microseconds = Math.floor(performance.now() * 1_000) % 1_000;
   const second = Math.floor(nowMs / 1_000);
   return [utf8(String(second)), utf8(String((nowMs % 1_000) * 1_000 + microseconds))];
@@ -117,8 +126,8 @@ export const serverCommands: readonly SessionCommand[] = [
     arity: -1,
     group: "server",
     flags: ["loading", "stale"],
-    execute: async (session, sections) =>
-      new VerbatimReply(await information(session, sections.map(optionOf))),
+    execute: async (session, sections, services) =>
+      new VerbatimReply(await information(session, sections.map(optionOf), services)),
   },
   {
     name: "time",
@@ -132,7 +141,7 @@ export const serverCommands: readonly SessionCommand[] = [
     arity: 1,
     group: "server",
     flags: ["loading", "stale", "fast"],
-    execute: ({ member }) => Math.floor(member.clock.wallMs() / 1_000),
+    execute: (_session, _args, { clock }) => Math.floor(clock.wallMs() / 1_000),
   },
   {
     name: "save",
@@ -172,8 +181,8 @@ export const serverCommands: readonly SessionCommand[] = [
     arity: 1,
     group: "server",
     flags: ["admin", "noscript", "loading", "stale"],
-    execute: (session) => {
-      session.member.monitors.add(session);
+    execute: (session, _args, { monitors }) => {
+      monitors.add(session);
       return "OK";
     },
   },

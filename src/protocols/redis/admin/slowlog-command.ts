@@ -17,7 +17,7 @@ export const slowlogCommand = container(
       arity: -2,
       usage: "[<count>]",
       doc: "Return the newest entries: id, time, microseconds, arguments, address, client name.",
-      execute: ({ member: { slowLog } }, [given]) => {
+      execute: (_session, [given], { slowLog }) => {
         const count = given === undefined ? shownDefault : parseCount(given, wrongCount);
         if (count < -1) {
           throw new ErrorReply(wrongCount);
@@ -29,14 +29,14 @@ export const slowlogCommand = container(
       name: "len",
       arity: 2,
       doc: "Return the number of entries.",
-      execute: ({ member }) => member.slowLog.length,
+      execute: (_session, _args, { slowLog }) => slowLog.length,
     },
     {
       name: "reset",
       arity: 2,
       doc: "Remove all entries.",
-      execute: ({ member }) => {
-        member.slowLog.reset();
+      execute: (_session, _args, { slowLog }) => {
+        slowLog.reset();
         return "OK";
       },
     },

@@ -19,12 +19,20 @@
 // the way to the log, or get a timeout. What the try pops then goes back (returned-elements.ts).
 
 import { afterAtLeast, type Clock, PassingMap, system } from "../../../base/index.ts";
-import type { Wait } from "../commands/command.ts";
-import { wrongType } from "../commands/execution.ts";
 import { isNothing, type TurnReply } from "../commands/blocking/turns.ts";
 import type { Line, LineNews, LineState } from "../commands/blocking/waiting-lines.ts";
-import type { DataAccess, DataCommand, Happened } from "../executor/data-access.ts";
+import type { Wait } from "../commands/command.ts";
+import { wrongType } from "../commands/execution.ts";
+import type { Pause } from "../executor/pause.ts";
 import { errorReplyOf } from "../errors.ts";
+import type {
+  ChangeFeed,
+  Changes,
+  CommandRunner,
+  DataCommand,
+  Executor,
+  WaitQueueLog,
+} from "../executor/contract.ts";
 import { ErrorReply, nullArray, type Reply } from "../resp/reply.ts";
 import { Lines, type LocalLine } from "./lines.ts";
 import { ReturnedElements } from "./returned-elements.ts";
@@ -34,11 +42,14 @@ import { type BlockedClient, isReader, type Outcome, Waiter } from "./waiter.ts"
 /** For the first client of a line to take what is there. It has this time twice. */
 const patienceMs = 500;
 
+type BlockingParts = Pick<Executor, "commands" | "changes" | "waitQueues" | "pause">;
+
 export class BlockedClients {
-  readonly #data: DataAccess;
+  readonly #commands: Pick<CommandRunner, "run">;
+  readonly #changes: ChangeFeed;
+  readonly #log: WaitQueueLog;
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
-  /** Resolves when commands may be executed; undefined for now. */
-  readonly #pause: () => Promise<void> | undefined;
+  readonly #pause: Pick<Pause, "forWrites">;
   readonly #waiters = new PassingMap<BlockedClient, Waiter>();
   readonly #lines = new Lines<Waiter>();
   readonly #byTicket = new PassingMap<number, Waiter>();
@@ -49,12 +60,13 @@ export class BlockedClients {
   #isFollowing = false;
 
   constructor(
-    data: DataAccess,
+    { commands, changes, waitQueues, pause }: BlockingParts,
     clock: Pick<Clock, "monotonicMs" | "after">,
-    pause: () => Promise<void> | undefined = () => undefined,
   ) {
-    this.#data = data;
-    this.#returned = new ReturnedElements(data);
+    this.#commands = commands;
+    this.#changes = changes;
+    this.#log = waitQueues;
+    this.#returned = new ReturnedElements(commands, waitQueues);
     this.#clock = clock;
     this.#pause = pause;
   }
@@ -91,10 +103,10 @@ export class BlockedClients {
     this.#waiters.set(client, waiter);
     if (!this.#isFollowing) {
       this.#isFollowing = true;
-      this.#data.follow((happened, isLate = false) => {
-        this.#returned.hear(happened, isLate);
+      this.#changes.subscribe((changes, isLate = false) => {
+        this.#returned.hear(changes, isLate);
         if (this.#waiters.size > 0) {
-          this.#onHappened(happened);
+          this.#onChanges(changes);
         }
       });
     }
@@ -141,7 +153,7 @@ export class BlockedClients {
     const lines: LocalLine<Waiter>[] = [];
     for (const line of this.#lines.of(databaseIndex, key)) {
       const { first, purpose } = line;
-      const isOwn = first === undefined || first.member === this.#data.memberStart;
+      const isOwn = first === undefined || first.member === this.#log.memberStart;
       if (isOwn && purpose?.startsWith(type) === true) {
         lines.push(line);
       }
@@ -155,7 +167,9 @@ export class BlockedClients {
     }
   }
 
-  /** Ends its wait with `reply`, also in its first try. Resolves with whether that was its reply. */
+  /**
+   * Ends its wait with `reply`, also in its first try. Resolves with whether that was its reply.
+   */
   async unblock(client: BlockedClient, reply: Reply): Promise<boolean> {
     const waiter = this.#waiters.get(client);
     if (waiter === undefined) {
@@ -208,7 +222,7 @@ export class BlockedClients {
     }
     if (ticket !== 0) {
       this.#number(waiter, 0);
-      this.#data.leave(lines.map((line) => ({ ticket, ...placeIn(line) })));
+      this.#log.leave(lines.map((line) => ({ ticket, ...placeIn(line) })));
     }
     waiter.resolve(outcome);
     if (isFirstToLeave) {
@@ -228,7 +242,7 @@ export class BlockedClients {
     }
   }
 
-  #onHappened({ events, lines: news }: Happened): void {
+  #onChanges({ events, lines: news }: Changes): void {
     const touched = new Set<LocalLine<Waiter>>();
     for (const { eventClass, event, databaseIndex, key } of events) {
       if (vain.has(event)) {
@@ -263,7 +277,7 @@ export class BlockedClients {
   #hear({ changed, passed }: LineNews, touched: Set<LocalLine<Waiter>>): void {
     for (const member of passed) {
       this.#forgetTurns(member).forEach((line) => touched.add(line));
-      if (member === this.#data.memberStart) {
+      if (member === this.#log.memberStart) {
         this.#joinAgain();
       }
     }
@@ -276,9 +290,9 @@ export class BlockedClients {
         line.turns = turns;
         line.available = state.available;
         touched.add(line);
-      } else if (turns > 0 && first?.member === this.#data.memberStart) {
+      } else if (turns > 0 && first?.member === this.#log.memberStart) {
         // The log had given a place to a client that was gone, and has not heard of that.
-        this.#data.leave([{ ...state, ticket: first.ticket }]);
+        this.#log.leave([{ ...state, ticket: first.ticket }]);
       }
     }
   }
@@ -332,7 +346,7 @@ export class BlockedClients {
 
   #serveFirst(line: LocalLine<Waiter>, foremost: Waiter): void {
     const { first } = line;
-    if (first !== undefined && first.member !== this.#data.memberStart) {
+    if (first !== undefined && first.member !== this.#log.memberStart) {
       if (!line.isWatched) {
         void this.#watch(line, first);
       }
@@ -342,7 +356,7 @@ export class BlockedClients {
     if (next === undefined) {
       // The client is gone, or it was not told its ticket yet.
       if (first !== undefined && ![...line.waiters].some(({ isTrying }) => isTrying)) {
-        this.#data.leave([{ ...placeIn(line), ticket: first.ticket }]);
+        this.#log.leave([{ ...placeIn(line), ticket: first.ticket }]);
       }
       return;
     }
@@ -362,7 +376,7 @@ export class BlockedClients {
     if (isStuck() && (await this.#hasLeader(line))) {
       await time();
       if (isStuck()) {
-        this.#data.pass({ ...placeIn(line), ...first });
+        this.#log.skip({ ...placeIn(line), ...first });
       }
     }
     line.isWatched = false;
@@ -373,7 +387,7 @@ export class BlockedClients {
   /** While there is none, nobody can take anything. */
   async #hasLeader({ databaseIndex, key }: LocalLine<Waiter>): Promise<boolean> {
     try {
-      await this.#data.run(system, [{ databaseIndex, name: "type", args: [key] }]);
+      await this.#commands.run(system, [{ databaseIndex, name: "type", args: [key] }]);
       return true;
     } catch (error) {
       errorReplyOf(error);
@@ -407,7 +421,7 @@ export class BlockedClients {
       try {
         const { questions, fixed } = wait.fromNow;
         const asked = questions.map(([name, ...args]) => ({ ...command, name, args }));
-        waiter.wait = fixed(await this.#data.run(client.caller, asked));
+        waiter.wait = fixed(await this.#commands.run(client.caller, asked));
       } catch (error) {
         this.#conclude(waiter, errorReplyOf(error));
         return;
@@ -436,7 +450,7 @@ export class BlockedClients {
   async #run(waiter: Waiter, command: DataCommand): Promise<Reply> {
     const { client } = waiter;
     try {
-      const pause = this.#pause();
+      const pause = this.#pause.forWrites();
       if (pause !== undefined) {
         await pause;
       }
@@ -444,7 +458,7 @@ export class BlockedClients {
         return null;
       }
       const onExecuted = client.tracked?.begin([command]);
-      const replies = this.#data.run(client.caller, [command], onExecuted);
+      const replies = this.#commands.run(client.caller, [command], onExecuted);
       this.#passOn(command);
       return (await replies)[0] as Reply;
     } catch (error) {

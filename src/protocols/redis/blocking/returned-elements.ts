@@ -11,10 +11,10 @@
 import { system, utf8 } from "../../../base/index.ts";
 import { anyHash, discardOf, hashOf } from "../../../state/keyspace/index.ts";
 import { doubleBytes, latin1 } from "../commands/arguments/arguments.ts";
-import { isLeftEnd } from "../commands/lists/lists.ts";
 import type { Popped } from "../commands/blocking/turns.ts";
-import type { DataAccess, DataCommand, Happened } from "../executor/data-access.ts";
+import { isLeftEnd } from "../commands/lists/lists.ts";
 import { errorReplyOf } from "../errors.ts";
+import type { Changes, CommandRunner, DataCommand, WaitQueueLog } from "../executor/contract.ts";
 import { type DoubleReply, ErrorReply, type Reply } from "../resp/reply.ts";
 
 type Scored = readonly [member: Uint8Array, score: DoubleReply];
@@ -74,25 +74,27 @@ interface Return {
 }
 
 export class ReturnedElements {
-  readonly #data: DataAccess;
+  readonly #commands: Pick<CommandRunner, "run">;
+  readonly #log: Pick<WaitQueueLog, "memberStart">;
   /** Pops whose keys were not discarded since, by their replies, until these are settled. */
   readonly #undecided = new Map<Reply, Popped>();
   /** Likewise, in the order of the pops. */
   readonly #returns = new Set<Return>();
   #isSending = false;
 
-  constructor(data: DataAccess) {
-    this.#data = data;
+  constructor(commands: Pick<CommandRunner, "run">, log: Pick<WaitQueueLog, "memberStart">) {
+    this.#commands = commands;
+    this.#log = log;
   }
 
   /** Of every entry of the log. With `isLate` its clients have got a timeout. */
-  hear({ popped = [], discarded = [] }: Happened, isLate: boolean): void {
+  hear({ popped = [], discarded = [] }: Changes, isLate: boolean): void {
     if (discarded.length > 0 && this.#undecided.size + this.#returns.size > 0) {
       this.#forget(new Set(discarded));
     }
     let lastPlaces: ReadonlyMap<number, number> | undefined;
     for (const pop of popped) {
-      if (pop.member !== this.#data.memberStart) {
+      if (pop.member !== this.#log.memberStart) {
         continue;
       }
       if (pop.discardCount < discarded.length) {
@@ -163,7 +165,7 @@ export class ReturnedElements {
     const pops = [...keys.values()];
     const reserving = pops.map((pop) => commandOn(pop, "popreserve"));
     const ids = new Map<string, Uint8Array>();
-    for (const [at, id] of (await this.#data.run(system, reserving)).entries()) {
+    for (const [at, id] of (await this.#commands.run(system, reserving)).entries()) {
       if (id instanceof ErrorReply) {
         throw id;
       }
@@ -177,7 +179,7 @@ export class ReturnedElements {
       ),
     );
     // The last one first, which restores the order of a list.
-    const replies = await this.#data.run(system, [
+    const replies = await this.#commands.run(system, [
       ...puttingBack.toReversed(),
       ...pops.map((pop) => commandOn(pop, "poprelease", idOf(pop))),
     ]);

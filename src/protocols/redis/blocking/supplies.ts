@@ -1,6 +1,6 @@
 // Commands and events that bring elements somebody may wait for.
 
-import type { DataCommand } from "../executor/data-access.ts";
+import type { DataCommand } from "../executor/contract.ts";
 
 export interface Supply {
   readonly databaseIndex: number;

@@ -2,9 +2,8 @@
 
 import type { Caller, Timer } from "../../../base/index.ts";
 import type { Wait } from "../commands/command.ts";
-import type { DataCommand } from "../executor/data-access.ts";
+import type { DataCommand, OnExecuted } from "../executor/contract.ts";
 import type { Reply } from "../resp/reply.ts";
-import type { TrackedClient } from "../tracking/tracked-client.ts";
 import type { LocalLine } from "./lines.ts";
 
 /** Whoever waits; one command at a time. */
@@ -12,7 +11,9 @@ export interface BlockedClient {
   /** May throw QuorateError. */
   readonly caller: Caller;
   /** While it is told which keys change. */
-  readonly tracked?: Pick<TrackedClient, "begin" | "end"> | undefined;
+  readonly tracked?:
+    | { begin(commands: readonly DataCommand[]): OnExecuted; end(): void }
+    | undefined;
 }
 
 /** Undefined for a client that is gone. */

@@ -1,4 +1,4 @@
-// CLIENT PAUSE in the replicated state, so that it holds on all members (connection/pause.ts).
+// CLIENT PAUSE in the replicated state, so that it holds on all members (executor/pause.ts).
 //
 // Each pause and each end of one has the next number. An entry of the log names the last one that
 // its member has heeded, and its commands are executed only if that is still the last.

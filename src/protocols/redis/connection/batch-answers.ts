@@ -1,17 +1,22 @@
 // Answers commands that are executed together, in their order. The first ones may be answered while
 // others are still executed.
 
-import type { Batch, BatchTurn } from "./batch.ts";
+import type { Services } from "../admin/services.ts";
 import { isPublishing } from "../commands/publishing.ts";
-import type { DataCommand } from "../executor/data-access.ts";
 import { AbortedTransaction, abortOf } from "../errors.ts";
+import type { DataCommand } from "../executor/contract.ts";
+import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
-import { recordAnswered, recordTurn, type ScriptCalls } from "./answered.ts";
-import type { Answer } from "../admin/command.ts";
-import type { Session } from "./session.ts";
+import type { ScriptCalls } from "../session/command-recorder.ts";
+import type { Batch, BatchTurn } from "./batch.ts";
+import type { Session } from "../session/session.ts";
+import { recordTurn } from "./turn.ts";
+
+type Parts = Pick<Services, "recorder" | "subscriptions">;
 
 export class BatchAnswers {
   readonly #session: Session;
+  readonly #parts: Parts;
   readonly #batch: Batch;
   readonly #calls: ScriptCalls | undefined;
   readonly #sinceMs: number;
@@ -22,12 +27,14 @@ export class BatchAnswers {
   /** `calls` has what scripts among them call. */
   constructor(
     session: Session,
+    parts: Parts,
     batch: Batch,
     calls: ScriptCalls | undefined,
     sinceMs: number,
     answer: (answer: Answer) => void,
   ) {
     this.#session = session;
+    this.#parts = parts;
     this.#batch = batch;
     this.#calls = calls;
     this.#sinceMs = sinceMs;
@@ -61,7 +68,9 @@ export class BatchAnswers {
   end(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
     this.upTo(count, replyOf, hasFailed);
     const { tracked } = this.#session;
-    this.#calls?.record(this.#session);
+    if (this.#calls !== undefined) {
+      this.#parts.recorder.calledByScripts(this.#session, this.#calls);
+    }
     tracked?.end();
     tracked?.forgetChoice();
   }
@@ -80,8 +89,9 @@ export class BatchAnswers {
     elapsedMs: number,
   ): void {
     const session = this.#session;
+    const { recorder } = this.#parts;
     if (count === 0) {
-      recordTurn(session, turn, answer, 0);
+      recordTurn(recorder, session, turn, answer, 0);
       this.#answer(answer);
       return;
     }
@@ -91,11 +101,11 @@ export class BatchAnswers {
       this.#answered += count;
     } else {
       reply = this.#batch.commands.slice(at, at + count).map(({ name }) => {
-        session.member.metrics.started(name);
+        recorder.started(name);
         return this.#take(replyOf, elapsedMs);
       });
     }
-    recordTurn(session, turn, reply, elapsedMs);
+    recordTurn(recorder, session, turn, reply, elapsedMs);
     session.tracked?.beforeReply();
     this.#answer(reply);
     for (let left = count; left > 0; left--) {
@@ -110,9 +120,9 @@ export class BatchAnswers {
     if (isPublishing(command.name) && !(reply instanceof ErrorReply)) {
       const channel = command.args[0] as Uint8Array;
       const isSharded = command.name === "spublish";
-      reply = this.#session.member.subscriptions.allReceivers({ channel, isSharded });
+      reply = this.#parts.subscriptions.allReceivers({ channel, isSharded });
     }
-    recordAnswered(this.#session, command, reply, elapsedMs);
+    this.#parts.recorder.answered(this.#session, command, reply, elapsedMs);
     return reply;
   }
 }

@@ -6,13 +6,14 @@
 // together. What concerns only the connection is executed at once, and its answer is kept for its
 // place.
 
-import type { DataCommand } from "../executor/data-access.ts";
+import type { Services } from "../admin/services.ts";
 import { errorReplyOf } from "../errors.ts";
-import { recordsOf } from "../executor/reach.ts";
-import type { Answer } from "../admin/command.ts";
-import { Queuing, Refusal, type Turn } from "./dispatch.ts";
-import type { Session } from "./session.ts";
-import { takeTransaction } from "./transaction.ts";
+import type { DataCommand } from "../executor/contract.ts";
+import { recordsOf } from "../executor/command-cost.ts";
+import type { Answer } from "../resp/answer.ts";
+import type { Session } from "../session/session.ts";
+import { takeTransaction } from "../admin/transaction.ts";
+import { Queuing, Refusal, type Turn } from "./turn.ts";
 
 /**
  * Executed together at most, but for the rest of a transaction.
@@ -68,9 +69,13 @@ export class Batch {
   }
 
   /** False for a turn that must wait until the commands before it are answered. */
-  take(turn: Turn, session: Session): boolean {
-    const { member, tracked } = session;
-    if (turn instanceof Refusal || member.pause.isOn || tracked?.caching !== undefined) {
+  take(
+    turn: Turn,
+    session: Session,
+    services: Pick<Services, "admission" | "executor" | "monitors">,
+  ): boolean {
+    const { tracked } = session;
+    if (turn instanceof Refusal || services.executor.pause.isOn || tracked?.caching !== undefined) {
       return false;
     }
     const at = this.commands.length;
@@ -78,7 +83,7 @@ export class Batch {
       this.#note({ turn, at, count: 0, answer: answerOf(turn) });
       return true;
     }
-    const queued = turn.name === "exec" ? takeTransaction(session) : undefined;
+    const queued = turn.name === "exec" ? takeTransaction(session, services) : undefined;
     if (queued !== undefined) {
       queued.forEach((command) => this.add(command));
       this.#note({ turn, at, count: queued.length, answer: undefined });

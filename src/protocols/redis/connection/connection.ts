@@ -8,30 +8,30 @@ import type { Socket } from "node:net";
 import {
   BufferedShare,
   type Holder,
+  type InputQueue,
   isLocalOrCertified,
   peerOf,
   PipelinedSocket,
   type WatchedSocket,
 } from "../../../net/listener/index.ts";
+import type { Context } from "../admin/command.ts";
+import { information } from "../admin/information.ts";
+import { errorReplyOf } from "../errors.ts";
+import { changesData } from "../executor/command-kinds.ts";
+import type { DataCommand } from "../executor/contract.ts";
+import type { Answer } from "../resp/answer.ts";
+import type { ErrorReply, Reply } from "../resp/reply.ts";
+import type { ProtocolVersion } from "../resp/reply-writer.ts";
 import { watchAbandonment } from "./abandonment.ts";
+import { ScriptCalls } from "../session/command-recorder.ts";
 import { Batch, batchCommandsMax } from "./batch.ts";
 import { BatchAnswers } from "./batch-answers.ts";
-import { changesData } from "../executor/command-kinds.ts";
-import { isPublishing } from "../commands/publishing.ts";
-import type { DataCommand } from "../executor/data-access.ts";
-import { errorReplyOf } from "../errors.ts";
+import type { PipelineFlowControl } from "./flow-control.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import { OutgoingReplies } from "./outgoing-replies.ts";
-import type { ProtocolVersion } from "../resp/reply-writer.ts";
-import type { ErrorReply, Reply } from "../resp/reply.ts";
-import type { Answer } from "../admin/command.ts";
-import { recordAnswered, recordTurn, ScriptCalls } from "./answered.ts";
-import { Publishing, Turn, Waiting } from "./dispatch.ts";
-import { endExport } from "../export/export-command.ts";
-import { information } from "../admin/information.ts";
-import type { RedisMember } from "./member.ts";
-import { type Link, Session } from "./session.ts";
-import { isPausedTurn, isPausedWrite } from "./writes.ts";
+import type { Link, Session } from "../session/session.ts";
+import { recordTurn, Turn, Waiting } from "./turn.ts";
+import { isPausedTurn, isPausedWrite } from "./paused-commands.ts";
 
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;
@@ -50,7 +50,8 @@ export class Connection implements Link, Holder {
   readonly #socket: Socket;
   readonly #watched: WatchedSocket;
   readonly #pipeline: PipelinedSocket;
-  readonly #member: RedisMember;
+  readonly #context: Context;
+  readonly #input: InputQueue;
   readonly #outgoing: OutgoingReplies;
   readonly #session: Session;
   readonly #requests: IncomingRequests;
@@ -69,7 +70,7 @@ export class Connection implements Link, Holder {
   /** When it last went on after it had left the turn to others. */
   #resumedMs = 0;
 
-  constructor(socket: Socket, member: RedisMember, watched: WatchedSocket) {
+  constructor(socket: Socket, watched: WatchedSocket, context: Context, flow: PipelineFlowControl) {
     const { address, certificateCommonName, isEncrypted = false } = peerOf(socket);
     this.address = address;
     this.localAddress = `${socket.localAddress ?? ""}:${socket.localPort ?? 0}`;
@@ -83,16 +84,19 @@ export class Connection implements Link, Holder {
       this.paceMs = performance.now();
       this.#work();
     };
-    this.#pipeline = new PipelinedSocket(socket, watched, member.input, goOn);
-    this.#outgoing = new OutgoingReplies(this.#pipeline, member);
-    this.#member = member;
-    this.#session = new Session(member.nextId(), member, this);
+    this.#pipeline = new PipelinedSocket(socket, watched, flow.input, goOn);
+    this.#outgoing = new OutgoingReplies(this.#pipeline, {
+      departures: flow.departures,
+      statistics: context.statistics,
+    });
+    this.#context = context;
+    this.#input = flow.input;
+    this.#session = context.clients.open(this);
     const end = (): void => void (this.#isEnding = true);
-    this.#requests = new IncomingRequests(this.#session, end, goOn);
-    member.sessions.set(this.#session.id, this.#session);
-    member.statistics.connections++;
+    this.#requests = new IncomingRequests(this.#session, context, flow, end, goOn);
+    context.statistics.connections++;
     this.share.total.join(this);
-    member.input.onChunk(socket, (chunk) => this.#read(chunk));
+    flow.input.onChunk(socket, (chunk) => this.#read(chunk));
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => this.#left());
@@ -129,7 +133,7 @@ export class Connection implements Link, Holder {
   }
 
   information(sections: readonly string[]): Promise<string> {
-    return information(this.#session, sections);
+    return information(this.#session, sections, this.#context);
   }
 
   send(encoded: Uint8Array, isInPlace = false): void {
@@ -144,7 +148,7 @@ export class Connection implements Link, Holder {
 
   end(): void {
     this.#isEnding = true;
-    this.#member.blocked.forget(this.#session);
+    this.#context.blocked.forget(this.#session);
     // The answer to the command that ends the connection is still to be written.
     queueMicrotask(() => this.#finish());
   }
@@ -170,7 +174,7 @@ export class Connection implements Link, Holder {
     if (this.#isEnding) {
       return;
     }
-    this.#member.statistics.inputBytes += chunk.length;
+    this.#context.statistics.inputBytes += chunk.length;
     this.#readBytes = chunk.length;
     this.paceMs = performance.now();
     this.#session.lastMs = this.paceMs;
@@ -219,7 +223,7 @@ export class Connection implements Link, Holder {
 
   #giveWay(tookMs: number): void {
     this.#isWaiting = true;
-    this.#member.input.giveWay(() => {
+    this.#input.giveWay(() => {
       this.#isWaiting = false;
       this.#resumedMs = performance.now();
       this.#work(this.#resumedMs);
@@ -261,7 +265,7 @@ export class Connection implements Link, Holder {
       }
       if (decided instanceof Turn) {
         const joined = batch ?? (decided.name === "exec" ? new Batch() : undefined);
-        if (joined?.take(decided, this.#session) === true) {
+        if (joined?.take(decided, this.#session, this.#context) === true) {
           batch = joined;
         } else {
           this.#next = decided;
@@ -296,10 +300,10 @@ export class Connection implements Link, Holder {
 
   /** Answers a command that needs no preparations. */
   #readAtOnce(command: DataCommand): boolean {
-    const { data, pause } = this.#member;
-    const { tracked, isLoggedIn } = this.#session;
-    const isPlain = isLoggedIn && tracked === undefined && !pause.isOn;
-    const reply = isPlain ? data.replyAtOnce(command, this.#session.caller) : undefined;
+    const { commands, pause } = this.#context.executor;
+    const { tracked, access } = this.#session;
+    const isPlain = access.isLoggedIn && tracked === undefined && !pause.isOn;
+    const reply = isPlain ? commands.replyAtOnce(command, access.caller) : undefined;
     if (reply !== undefined) {
       this.#answer(reply);
     }
@@ -309,26 +313,39 @@ export class Connection implements Link, Holder {
   /** `count` commands like `last` were answered since then; returns the time. */
   #recordReads(last: DataCommand, count: number, sinceMs: number): number {
     const nowMs = performance.now();
-    recordAnswered(this.#session, last, undefined, (nowMs - sinceMs) / count, count);
+    this.#context.recorder.answered(
+      this.#session,
+      last,
+      undefined,
+      (nowMs - sinceMs) / count,
+      count,
+    );
     return nowMs;
   }
 
   #execute(batch: Batch, sinceMs: number): void {
     const { commands } = batch;
     const session = this.#session;
-    const { blocked, data, pause } = this.#member;
+    const { blocked, executor } = this.#context;
+    const { pause } = executor;
     const { tracked } = session;
     const calls = session.runsScripts ? new ScriptCalls() : undefined;
     session.runsScripts = false;
     const run = () => {
       const onExecuted = tracked?.begin(commands);
       const observer = calls?.observe(onExecuted) ?? onExecuted;
-      const replies = data.run(session.caller, commands, observer, turnMsMax, onReplies);
+      const replies = executor.commands.run(
+        session.caller,
+        commands,
+        observer,
+        turnMsMax,
+        onReplies,
+      );
       blocked.supply(commands);
       this.#requests.countWrites(commands, replies);
       return replies;
     };
-    const answers = new BatchAnswers(session, batch, calls, sinceMs, this.#answer);
+    const answers = new BatchAnswers(session, this.#context, batch, calls, sinceMs, this.#answer);
     // The client can work on the first ones while scripts behind them still run.
     const answerEarly = (at: number, replies: readonly Reply[]): void => {
       answers.upTo(at + replies.length, (place) => replies[place - at] as Reply);
@@ -350,17 +367,13 @@ export class Connection implements Link, Holder {
   }
 
   #take(turn: Turn): void {
-    const { pause } = this.#member;
+    const { pause } = this.#context.executor;
     const sinceMs = performance.now();
     const answer = (given: Answer): void => this.#answerTurn(turn, given, sinceMs);
-    if (turn instanceof Publishing && !pause.isOn) {
-      this.#publish(turn, sinceMs);
-      return;
-    }
-    const isStopped = isPausedTurn(turn, this.#session);
+    const isStopped = isPausedTurn(turn, this.#session, pause);
     const execute = turn instanceof Waiting ? () => this.#hold(turn.execute) : turn.execute;
     this.#settle<Answer>(isStopped ? () => this.#afterPause(execute) : execute, answer, answer);
-    if (turn.name === "exec" || isPublishing(turn.name)) {
+    if (turn.name === "exec") {
       this.#holdMessages();
     }
   }
@@ -373,7 +386,7 @@ export class Connection implements Link, Holder {
   }
 
   #answerTurn(turn: Turn, given: Answer, sinceMs: number): void {
-    recordTurn(this.#session, turn, given, performance.now() - sinceMs);
+    recordTurn(this.#context.recorder, this.#session, turn, given, performance.now() - sinceMs);
     this.#session.tracked?.beforeReply();
     this.#answer(given);
     const { tracked, transaction } = this.#session;
@@ -381,24 +394,6 @@ export class Connection implements Link, Holder {
     if (turn.name !== "client" && transaction === undefined) {
       tracked?.forgetChoice();
     }
-  }
-
-  /** With the messages right behind it: they share an entry of the log. */
-  #publish(first: Publishing, sinceMs: number): void {
-    const turns = this.#requests.messagesFrom(first);
-    const answers = turns.map(async ({ execute }) => {
-      try {
-        return await execute();
-      } catch (error) {
-        return errorReplyOf(error);
-      }
-    });
-    this.#settle(
-      () => Promise.all(answers),
-      (given) => given.forEach((each, at) => this.#answerTurn(turns[at] as Turn, each, sinceMs)),
-      ignore,
-    );
-    this.#holdMessages();
   }
 
   /** Waits for other clients, if the client is still there. */
@@ -411,7 +406,7 @@ export class Connection implements Link, Holder {
   }
 
   #afterPause<T>(run: () => T | Promise<T>): T | Promise<T> {
-    const { pause } = this.#member;
+    const { pause } = this.#context.executor;
     pause.clients.add(this.#session);
     return this.#hold(() => pause.over().then(() => this.#unlessGone(run)));
   }
@@ -485,16 +480,6 @@ export class Connection implements Link, Holder {
 
   #endSession(): void {
     this.#requests.endAdmission();
-    this.#member.sessions.delete(this.#session.id);
-    this.#member.pause.clients.delete(this.#session);
-    this.#session.endTracking();
-    this.#session.watched.clear();
-    this.#member.subscriptions.forget(this.#session);
-    this.#member.monitors.remove(this.#session);
-    this.#member.blocked.lose(this.#session);
-    endExport(this.#session);
+    this.#context.clients.close(this.#session);
   }
 }
-
-/** There is no answer to write. */
-function ignore(): void {}

@@ -2,57 +2,30 @@
 // error.
 
 import { fromUtf8, QuorateError, totalLength } from "../../../base/index.ts";
+import {
+  type CommandEntry,
+  type Context,
+  fitsArity,
+  notPermitted,
+  wrongArity,
+} from "../admin/command.ts";
+import { asksForUse, useOfKey } from "../admin/key-use.ts";
+import { isScriptDebug, refusalWithoutDebugger, scriptDebug } from "../admin/script-debugger.ts";
+import type { Services } from "../admin/services.ts";
+import { arePlacesTooLarge } from "../commands/blocking/waiting-lines.ts";
 import type { Command } from "../commands/command.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
 import { calledNameOf, parseSubcommand } from "../commands/subcommands.ts";
-import { arePlacesTooLarge } from "../commands/blocking/waiting-lines.ts";
-import type { DataCommand } from "../executor/data-access.ts";
 import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
-import { argumentOverheadBytes, type Request, requestBytesMax } from "../resp/request-parser.ts";
+import type { DataCommand } from "../executor/contract.ts";
+import type { Answer } from "../resp/answer.ts";
 import { ErrorReply } from "../resp/reply.ts";
-import type { SentCommand } from "./answered.ts";
-import { type Answer, fitsArity, notPermitted, wrongArity } from "../admin/command.ts";
-import type { CommandEntry } from "../admin/command-table.ts";
-import { waitWithinBudget } from "./counted-waits.ts";
-import { executeOnSession } from "./execute.ts";
-import { asksForUse, useOfKey } from "../admin/key-use.ts";
-import { isScriptDebug, refusalWithoutDebugger, scriptDebug } from "../admin/script-debugger.ts";
-import type { Session } from "./session.ts";
-
-/** What is to be done for a request that is no command on data. */
-export class Turn {
-  /** Undefined for a command that does not exist. */
-  readonly name: string | undefined;
-  readonly execute: () => Answer | Promise<Answer>;
-  /** For what is recorded of it. */
-  readonly sent: Omit<SentCommand, "name">;
-
-  constructor(
-    name: string | undefined,
-    execute: () => Answer | Promise<Answer>,
-    sent: Omit<SentCommand, "name"> = { args: [] },
-  ) {
-    this.name = name;
-    this.execute = execute;
-    this.sent = sent;
-  }
-}
-
-/** The command is not executed. */
-export class Refusal extends Turn {}
-
-/** It is beyond the limit on the rate. */
-export class RateRefusal extends Refusal {}
-
-/** The command waits for EXEC. */
-export class Queuing extends Turn {}
-
-/** The command may wait for other clients. */
-export class Waiting extends Turn {}
-
-/** The command sends a message, in a cluster that does not take it among commands on data. */
-export class Publishing extends Turn {}
+import { argumentOverheadBytes, type Request, requestBytesMax } from "../resp/request-parser.ts";
+import { waitWithinBudget } from "./blocking-budget.ts";
+import { executeOnSession } from "../admin/execute.ts";
+import type { Session } from "../session/session.ts";
+import { Queuing, RateRefusal, Refusal, Turn, Waiting } from "./turn.ts";
 
 /** Sent by browsers that were led to this port: the connection is closed without a word. */
 const browserWords = new Set(["post", "host:"]);
@@ -89,26 +62,28 @@ const neverLimited = new Set([
   "quit",
 ]);
 
-export function dispatch(session: Session, request: Request): DataCommand | Turn {
-  const entry = session.member.commands.get(request.name);
+export function dispatch(session: Session, request: Request, context: Context): DataCommand | Turn {
+  const entry = context.commands.get(request.name);
   session.lastCommand = entry?.name ?? "";
-  const refusal = entry === undefined ? unknown(request) : refusalOf(session, entry, request);
+  const refusal =
+    entry === undefined ? unknown(request) : refusalOf(session, entry, request, context);
   if (refusal !== undefined || entry === undefined) {
     return refuse(session, request, entry?.name, refusal);
   }
   const { onData, onSession } = entry;
-  const { transaction, member } = session;
+  const { transaction } = session;
+  const { monitors } = context;
   if (entry.name === "reset") {
     // At once, so that the connection does not see this command.
-    member.monitors.remove(session);
+    monitors.remove(session);
   }
   session.runsScripts ||= onData?.group === "scripting";
   if (transaction !== undefined && !notQueued.has(entry.name)) {
-    return new Queuing(entry.name, () => queue(session, entry, request));
+    return new Queuing(entry.name, () => queue(session, entry, request, context));
   }
-  if (!member.monitors.isEmpty && entry.name !== "exec") {
+  if (!monitors.isEmpty && entry.name !== "exec") {
     const line = { databaseIndex: session.databaseIndex, name: entry.name, args: request.args };
-    member.monitors.tell(session, line, request.name);
+    monitors.tell(session, line, request.name);
   }
   if (onSession === undefined || isPublishing(entry.name)) {
     const sent: DataCommand = {
@@ -119,17 +94,18 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
       touches: session.touches,
       requester: session.link,
     };
-    const command = session.checked(sent, entry.name, request.args, session.acl);
+    const command = session.access.checked(sent, entry.name, request.args, session.access.acl);
     if (asksForUse(command)) {
-      return new Turn(entry.name, () => useOfKey(session, command), command);
+      return new Turn(entry.name, () => useOfKey(session, command, context), command);
     }
     if (isScriptDebug(entry.name, request.args)) {
       return new Turn(entry.name, () => scriptDebug(session, request.args), command);
     }
-    return onData?.waits === undefined ? command : turnOfWaiting(session, command, onData.waits);
+    return onData?.waits === undefined
+      ? command
+      : turnOfWaiting(session, command, onData.waits, context);
   }
-  const Kind = isPublishing(entry.name) ? Publishing : Turn;
-  return new Kind(entry.name, () => executeOnSession(session, onSession, request.args), {
+  return new Turn(entry.name, () => executeOnSession(session, onSession, request.args, context), {
     args: request.args,
     typedName: request.name,
   });
@@ -140,6 +116,7 @@ function turnOfWaiting(
   session: Session,
   command: DataCommand,
   waits: NonNullable<Command["waits"]>,
+  context: Context,
 ): DataCommand | Turn {
   try {
     const wait = waits(command.args);
@@ -148,7 +125,7 @@ function turnOfWaiting(
     }
     return wait === undefined
       ? command
-      : new Waiting(command.name, () => waitWithinBudget(session, command, wait), command);
+      : new Waiting(command.name, () => waitWithinBudget(session, command, wait, context), command);
   } catch (error) {
     return new Refusal(command.name, () => errorReplyOf(error));
   }
@@ -162,7 +139,7 @@ function refuse(
 ): Turn {
   const Kind = refusal === tooManyRequests ? RateRefusal : Refusal;
   return new Kind(known, () => {
-    if (session.hasLostUser) {
+    if (session.access.hasLostUser) {
       session.link.end();
     }
     if (known === "exec" && refusal !== undefined) {
@@ -186,9 +163,10 @@ function refusalOf(
   session: Session,
   entry: CommandEntry,
   request: Request,
+  { admission, clock, outage }: Pick<Services, "admission" | "clock" | "outage">,
 ): ErrorReply | undefined {
   const { name, arity, subcommands, onSession } = entry;
-  const { member, link } = session;
+  const { link } = session;
   if (!fitsArity(arity, request.args.length + 1) && !request.isTooLarge) {
     return wrongArity(name);
   }
@@ -203,7 +181,7 @@ function refusalOf(
   const isCheckedNow =
     session.transaction !== undefined ||
     session.isSubscriber ||
-    (session.acl !== undefined && !isScriptDebug(name, request.args));
+    (session.access.acl !== undefined && !isScriptDebug(name, request.args));
   if (isCheckedNow && subcommands !== undefined && request.args.length > 0) {
     try {
       parseSubcommand(name.toUpperCase(), request.args, subcommands);
@@ -211,23 +189,26 @@ function refusalOf(
       return errorReplyOf(error);
     }
   }
-  if (onSession?.flags.includes("no_auth") !== true && !session.isLoggedIn) {
+  if (onSession?.flags.includes("no_auth") !== true && !session.access.isLoggedIn) {
     return new ErrorReply(notLoggedIn);
   }
   const denial = denialOf(session, name, request.args);
   if (denial !== undefined) {
     return denial;
   }
-  if (onSession?.flags.includes("admin") === true && !session.mayAdminister(name, request.args)) {
+  if (
+    onSession?.flags.includes("admin") === true &&
+    !session.access.mayAdminister(name, request.args)
+  ) {
     return notPermitted(session, name);
   }
   if (session.transaction !== undefined && onSession?.flags.includes("no_multi") === true) {
     return new ErrorReply("ERR Command not allowed inside a transaction");
   }
-  const { rates } = member.requests;
+  const { rates } = admission;
   if (rates !== undefined) {
     try {
-      rates.check(session.client, member.clock.monotonicMs());
+      rates.check(session.access.client, clock.monotonicMs());
     } catch {
       if (!neverLimited.has(calledNameOf(entry, request.args))) {
         return tooManyRequests;
@@ -243,17 +224,18 @@ function refusalOf(
   const isRefused = session.isSentAway && (onSession === undefined || isPublishing(name));
   return (
     (session.expectsDebugger ? refusalWithoutDebugger(name) : undefined) ??
-    (isRefused ? member.outage.refusal : undefined)
+    (isRefused ? outage.refusal : undefined)
   );
 }
 
 /** By the rules of an ACL user. EXEC asks them again for what was queued. */
 function denialOf(session: Session, name: string, args: Request["args"]): ErrorReply | undefined {
-  const { acl, transaction } = session;
+  const { acl } = session.access;
+  const { transaction } = session;
   let denial = acl?.denialOf(name, args);
   if (acl !== undefined && name === "exec") {
     for (const queued of transaction?.commands ?? []) {
-      denial ??= acl.denialOf("command" in queued ? queued.command.name : queued.name, queued.args);
+      denial ??= acl.denialOf(queued.name, queued.args);
     }
   }
   return denial;
@@ -271,7 +253,12 @@ function unknown({ name, args }: Request): ErrorReply {
   return new ErrorReply(`ERR unknown command '${typed}', with args beginning with: ${quoted}`);
 }
 
-function queue(session: Session, { name, onSession }: CommandEntry, { args }: Request): Answer {
+function queue(
+  session: Session,
+  { name, onSession }: CommandEntry,
+  { args }: Request,
+  context: Context,
+): Answer {
   const { transaction } = session;
   if (transaction === undefined) {
     throw new ErrorReply("ERR EXEC without MULTI");
@@ -289,8 +276,7 @@ function queue(session: Session, { name, onSession }: CommandEntry, { args }: Re
       isTooLarge ? "ERR transaction is too large" : "ERR no memory for a large transaction now",
     );
   }
-  transaction.commands.push(
-    onSession === undefined ? { databaseIndex: 0, name, args } : { command: onSession, args },
-  );
+  const execute = onSession && (() => executeOnSession(session, onSession, args, context));
+  transaction.commands.push({ name, args, execute });
   return "QUEUED";
 }

@@ -1,5 +1,6 @@
 // What a client has sent: parses its requests, and decides what each of them means.
 
+import { protectedModeText } from "../../../admission/index.ts";
 import { totalLength } from "../../../base/index.ts";
 import {
   type Admission,
@@ -10,14 +11,15 @@ import {
   mediumRequestBytesMin,
   readAheadBytesMin,
 } from "../../../net/listener/index.ts";
-import { protectedModeText } from "../../../admission/index.ts";
-import { batchCommandsMax } from "./batch.ts";
+import type { Context } from "../admin/command.ts";
 import { changesData } from "../executor/command-kinds.ts";
-import type { DataCommand } from "../executor/data-access.ts";
-import { ProtocolError, type Request, RequestParser } from "../resp/request-parser.ts";
+import type { DataCommand } from "../executor/contract.ts";
 import { ErrorReply } from "../resp/reply.ts";
-import { dispatch, Publishing, Queuing, RateRefusal, Turn } from "./dispatch.ts";
-import type { Session } from "./session.ts";
+import { ProtocolError, type Request, RequestParser } from "../resp/request-parser.ts";
+import { dispatch } from "./dispatch.ts";
+import type { PipelineFlowControl } from "./flow-control.ts";
+import type { Session } from "../session/session.ts";
+import { Queuing, RateRefusal, Turn } from "./turn.ts";
 
 /** What counts for a transaction, or for a command of many arguments: their size is not told. */
 const unknownSizeBytes = 8 * 1024 * 1024;
@@ -31,6 +33,8 @@ export class IncomingRequests {
   isAbandoned = false;
   readonly #parser = new RequestParser();
   readonly #session: Session;
+  readonly #context: Context;
+  readonly #flow: PipelineFlowControl;
   readonly #endConnection: () => void;
   readonly #onAdmitted: () => void;
   /** Of the large request or transaction that is being read or executed. */
@@ -40,8 +44,6 @@ export class IncomingRequests {
   #writer: BulkWriter | undefined;
   /** During its last commands, so what follows them may not have been read. */
   #wasThrottled = false;
-  /** Decided before. */
-  #early: DataCommand | Turn | undefined;
   /** Waits for the limit on the rate, since a refusal would lose it unnoticed. */
   #delayed: Request | undefined;
   #hasDropped = false;
@@ -52,9 +54,17 @@ export class IncomingRequests {
    * `endConnection` is called where the bytes are no requests or the client is sent away,
    * `onAdmitted` when a large request, or a client that writes much, has its turn.
    */
-  constructor(session: Session, endConnection: () => void, onAdmitted: () => void) {
+  constructor(
+    session: Session,
+    context: Context,
+    flow: PipelineFlowControl,
+    endConnection: () => void,
+    onAdmitted: () => void,
+  ) {
     this.#onAdmitted = onAdmitted;
     this.#session = session;
+    this.#context = context;
+    this.#flow = flow;
     this.#endConnection = endConnection;
   }
 
@@ -94,7 +104,7 @@ export class IncomingRequests {
       const sizeBytes = commands.reduce((sum, { args }) => sum + totalLength(args), 0);
       if (sizeBytes >= bulkBytesMin && commands.some(changesData)) {
         this.#writer ??= new BulkWriter(this.#onAdmitted);
-        this.#session.member.writeBacklog.add(this.#writer, sizeBytes, replies);
+        this.#flow.writeBacklog.add(this.#writer, sizeBytes, replies);
       }
     }
     this.#wasThrottled = this.isThrottled;
@@ -120,29 +130,25 @@ export class IncomingRequests {
   /** What is to be done next; undefined when more bytes must come first. */
   next(): DataCommand | Turn | undefined {
     const session = this.#session;
-    if (session.isDenied) {
+    if (session.access.isDenied) {
       return this.#lastTurn(new ErrorReply(`DENIED ${protectedModeText}`));
-    }
-    const early = this.#early;
-    if (early !== undefined) {
-      this.#early = undefined;
-      return early;
     }
     if (session.isSentAway) {
       this.#planClose();
     }
-    session.admitStranger();
-    this.#parser.isTrusted = session.isLoggedIn;
+    session.access.admitStranger();
+    this.#parser.isTrusted = session.access.isLoggedIn;
     try {
       const request = this.#delayed ?? this.#parse();
       this.#delayed = undefined;
       if (request === undefined) {
         return this.#closesAtMs === undefined ? undefined : this.#closeAfter(this.#closesAtMs);
       }
-      const { metrics, statistics } = session.member;
+      const { recorder, statistics } = this.#context;
       const decided = dispatch(
         session,
         this.#hasDropped ? { ...request, lackedMemory: true } : request,
+        this.#context,
       );
       this.#hasDropped = false;
       if (session.replyMode !== "on" && decided instanceof RateRefusal && !this.isAbandoned) {
@@ -150,7 +156,7 @@ export class IncomingRequests {
       }
       statistics.commands++;
       if (decided.name !== undefined && !(decided instanceof Queuing)) {
-        metrics.started(decided.name);
+        recorder.started(decided.name);
       }
       return decided;
     } catch (error) {
@@ -164,7 +170,7 @@ export class IncomingRequests {
   #delay(request: Request): Turn {
     this.#delayed = request;
     this.endAdmission();
-    const { clock } = this.#session.member;
+    const { clock } = this.#context;
     return new Turn(
       undefined,
       () => new Promise((resolve) => clock.after(ratePauseMs, () => resolve(undefined))),
@@ -174,7 +180,7 @@ export class IncomingRequests {
   /** A subscriber stays until the outage is long, since it would miss messages. */
   #planClose(): void {
     const session = this.#session;
-    const { clock, outage } = session.member;
+    const { clock, outage } = this.#context;
     if (outage.refusal === undefined || session.isSubscriber) {
       session.isSentAway = false;
       this.#closesAtMs = undefined;
@@ -186,9 +192,9 @@ export class IncomingRequests {
 
   /** Not within a transaction, which would go on without its WATCH or MULTI. */
   #closeAfter(atMs: number): Turn | undefined {
-    const { transaction, watched, member } = this.#session;
+    const { transaction, watched } = this.#session;
     const isOpen = transaction !== undefined || !watched.isEmpty || this.#parser.heldBytes > 0;
-    return isOpen || member.clock.monotonicMs() < atMs ? undefined : this.#lastTurn();
+    return isOpen || this.#context.clock.monotonicMs() < atMs ? undefined : this.#lastTurn();
   }
 
   #parse(): Request | undefined {
@@ -222,8 +228,7 @@ export class IncomingRequests {
   }
 
   get #queue(): LargeRequests {
-    const { member } = this.#session;
-    return this.#isLarge ? member.largeRequests : member.mediumRequests;
+    return this.#isLarge ? this.#flow.largeRequests : this.#flow.mediumRequests;
   }
 
   /** What came before is still executed and answered. */
@@ -232,19 +237,5 @@ export class IncomingRequests {
       this.#endConnection();
       return reply;
     });
-  }
-
-  /** `first` and the messages right behind it. */
-  messagesFrom(first: Publishing): Publishing[] {
-    const turns = [first];
-    while (turns.length < batchCommandsMax) {
-      const decided = this.next();
-      if (!(decided instanceof Publishing)) {
-        this.#early = decided;
-        break;
-      }
-      turns.push(decided);
-    }
-    return turns;
   }
 }

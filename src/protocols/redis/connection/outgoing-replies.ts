@@ -1,13 +1,17 @@
 // What a client is sent: replies, and messages between them, in one order and in few writes.
 
-import type { PipelinedSocket, Sender } from "../../../net/listener/index.ts";
+import type { Departures, PipelinedSocket, Sender } from "../../../net/listener/index.ts";
+import { type Answer, Pushes } from "../resp/answer.ts";
 import { type ProtocolVersion, ReplyWriter } from "../resp/reply-writer.ts";
-import { type Answer, Pushes } from "../admin/command.ts";
-import type { RedisMember } from "./member.ts";
-import type { Session } from "./session.ts";
+import type { Session } from "../session/session.ts";
 
 /** Given to the socket when there are so many bytes, and when all is ready. */
 const writtenBytesMax = 64 * 1024;
+
+interface Parts {
+  readonly departures: Departures;
+  readonly statistics: { outputBytes: number };
+}
 
 /** Those that have got messages in the present run of code. */
 let notified: OutgoingReplies[] = [];
@@ -15,7 +19,7 @@ let notified: OutgoingReplies[] = [];
 export class OutgoingReplies implements Sender {
   readonly #writer = new ReplyWriter();
   readonly #pipeline: PipelinedSocket;
-  readonly #member: Pick<RedisMember, "departures" | "statistics">;
+  readonly #parts: Parts;
   /**
    * They follow what the writer has. In the writer each of thousands of subscribers would take a
    * slab for them.
@@ -29,9 +33,9 @@ export class OutgoingReplies implements Sender {
   /** Replies wait for the end of this turn. */
   #isLeaving = false;
 
-  constructor(pipeline: PipelinedSocket, member: Pick<RedisMember, "departures" | "statistics">) {
+  constructor(pipeline: PipelinedSocket, parts: Parts) {
     this.#pipeline = pipeline;
-    this.#member = member;
+    this.#parts = parts;
   }
 
   get version(): ProtocolVersion {
@@ -117,13 +121,13 @@ export class OutgoingReplies implements Sender {
     }
     if (this.#writer.sizeBytes > 0 && !this.#isLeaving) {
       this.#isLeaving = true;
-      this.#member.departures.add(this);
+      this.#parts.departures.add(this);
     }
   }
 
   flush(): void {
     this.#isLeaving = false;
-    this.#member.statistics.outputBytes += this.#writer.sizeBytes + this.#messagesBytes;
+    this.#parts.statistics.outputBytes += this.#writer.sizeBytes + this.#messagesBytes;
     if (this.#messagesBytes > 0 && !this.#pipeline.isBackedUp) {
       this.#writeMessages();
     }

@@ -3,7 +3,7 @@
 import type { Command } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
 import { isWrite } from "../commands/rights.ts";
-import type { DataCommand } from "./data-access.ts";
+import type { DataCommand } from "./contract.ts";
 
 export function isJoined({ inTransaction }: DataCommand): boolean {
   return inTransaction === "further";
@@ -26,7 +26,7 @@ export function isOfOneKey(commands: readonly DataCommand[]): boolean {
   return keys?.[0] === 1 && keys[1] === 1;
 }
 
-export function changesData({ name, args }: DataCommand): boolean {
+export function changesData({ name, args }: Pick<DataCommand, "name" | "args">): boolean {
   return isWrite(loggedCommands.get(name) as Command, args);
 }
 

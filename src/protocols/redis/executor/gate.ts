@@ -3,14 +3,14 @@
 
 import { type Caller, totalLength } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import { isScript } from "./command-kinds.ts";
 import type { Command } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
 import { isWrite, refusalOf, rightsOf } from "../commands/rights.ts";
 import { noFollowers, outOfMemory } from "../commands/scripts/script-runner.ts";
-import type { Checked, DataAccess, DataCommand } from "./data-access.ts";
 import { abortedBy } from "../errors.ts";
 import { ErrorReply } from "../resp/reply.ts";
+import { isScript } from "./command-kinds.ts";
+import type { Checked, DataCommand, ExecutorOptions } from "./contract.ts";
 
 export const noPermission: ErrorReply = new ErrorReply(
   "NOPERM this user has no permissions to run the command, or for one of the keys it names",
@@ -26,9 +26,9 @@ export const noRefusals: Refusals = [];
 
 export class Gate {
   readonly #handle: NodeHandle;
-  readonly #settings: Pick<DataAccess, "followersMin">;
+  readonly #settings: Pick<ExecutorOptions, "followersMin">;
 
-  constructor(handle: NodeHandle, settings: Pick<DataAccess, "followersMin">) {
+  constructor(handle: NodeHandle, settings: Pick<ExecutorOptions, "followersMin">) {
     this.#handle = handle;
     this.#settings = settings;
   }

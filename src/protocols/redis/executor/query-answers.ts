@@ -12,7 +12,7 @@ import {
   type QueryKind,
   type QueryResult,
 } from "../commands/scripts/member-queries.ts";
-import type { DataCommand, Subscribers } from "./data-access.ts";
+import type { DataCommand, Subscribers } from "./contract.ts";
 
 /** Each one mostly gets a script past one more query that depends on an earlier answer. */
 const retriesMax = 8;

@@ -5,20 +5,20 @@ import { system, totalLength } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import { MemberQueries, type Query } from "../commands/scripts/member-queries.ts";
 import { storeScriptCommand } from "../commands/scripts/scripts.ts";
-import type { DataCommand } from "./data-access.ts";
 import { errorReplyOf } from "../errors.ts";
-import type { LogEntries } from "./log-entries.ts";
-import type { Read } from "./member-reads.ts";
+import type { DataCommand } from "./contract.ts";
+import type { Proposer } from "./proposer.ts";
+import type { Read } from "./state-reads.ts";
 import { firstAttempt, type QueryAnswers } from "./query-answers.ts";
 
 export class ReadOnlyScripts {
-  readonly #handle: NodeHandle;
-  readonly #entries: LogEntries;
+  readonly #node: Pick<NodeHandle, "dataQuota">;
+  readonly #proposer: Proposer;
   readonly #answers: QueryAnswers;
 
-  constructor(handle: NodeHandle, entries: LogEntries, answers: QueryAnswers) {
-    this.#handle = handle;
-    this.#entries = entries;
+  constructor(node: Pick<NodeHandle, "dataQuota">, proposer: Proposer, answers: QueryAnswers) {
+    this.#node = node;
+    this.#proposer = proposer;
     this.#answers = answers;
   }
 
@@ -60,14 +60,14 @@ export class ReadOnlyScripts {
   }
 
   #mayStore(texts: readonly Uint8Array[]): boolean {
-    return this.#handle.dataQuota.hasSpaceFor(totalLength(texts));
+    return this.#node.dataQuota.hasSpaceFor(totalLength(texts));
   }
 
   /** If that fails, clients get NOSCRIPT and send the text again. */
   async #store(texts: readonly Uint8Array[]): Promise<void> {
     const { name } = storeScriptCommand;
     const commands = texts.map((text) => ({ databaseIndex: 0, name, args: [text] }));
-    await this.#entries.execute(system, { commands }).catch(errorReplyOf);
+    await this.#proposer.execute(system, { commands }).catch(errorReplyOf);
   }
 }
 

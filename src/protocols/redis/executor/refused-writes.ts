@@ -3,7 +3,7 @@
 import { emptyBytes } from "../../../base/index.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { listInsertionCommand } from "../commands/lists/search.ts";
-import type { DataCommand } from "./data-access.ts";
+import type { DataCommand } from "./contract.ts";
 import { removeInSteps, searchedPerRemoved } from "./removals-in-steps.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { deliverFewer } from "./shorter-deliveries.ts";

@@ -17,7 +17,7 @@ import {
   pendingRemovalCommand,
 } from "../commands/streams/removal-steps.ts";
 import { parseTrimming } from "../commands/streams/trimming.ts";
-import type { DataCommand } from "./data-access.ts";
+import type { DataCommand } from "./contract.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { type Run, type Step, StepSize } from "./step-size.ts";
 

@@ -7,7 +7,7 @@
 import { utf8 } from "../../../base/index.ts";
 import { parseAutomaticOptions } from "../commands/streams/pending.ts";
 import { limitOf, parseStreamRead } from "../commands/streams/read-options.ts";
-import type { DataCommand } from "./data-access.ts";
+import type { DataCommand } from "./contract.ts";
 import type { Reply } from "../resp/reply.ts";
 import { type Run, StepSize } from "./step-size.ts";
 

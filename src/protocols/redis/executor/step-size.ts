@@ -47,7 +47,7 @@ export class StepSize {
 }
 
 /**
- * Elements that one entry of the log takes, of a command on very many: others have their turn
- * between them. What so many need from disk is found in one trial run.
+ * The elements that one entry takes; other clients are served between two entries. What this many
+ * need from disk is found by one dry run.
  */
 export const stepMax = 4_000;

@@ -30,11 +30,11 @@ interface Running {
 }
 
 export class Exports {
-  readonly #data: DataReads;
+  readonly #data: Pick<DataReads, "openRead" | "read">;
   readonly #clock: Clock;
   readonly #running = new Map<Exporter, Running>();
 
-  constructor(data: DataReads, clock: Clock) {
+  constructor(data: Pick<DataReads, "openRead" | "read">, clock: Clock) {
     this.#data = data;
     this.#clock = clock;
   }

@@ -2,7 +2,7 @@
 
 import { concatBytes, utf8 } from "../../../base/index.ts";
 import type { KeyEvent } from "../commands/execution.ts";
-import type { Message } from "../executor/data-access.ts";
+import type { Message } from "../executor/contract.ts";
 
 /** Which events are told. */
 export interface KeyspaceEvents {

@@ -1,20 +1,15 @@
 // How many subscribers the other members have, as they tell it (subscriber-news.ts). Their names
 // cannot be refused, but they count against this member's budget as against that of their own.
 
-import { NameMap } from "../name-map.ts";
+import type { StateBudget } from "../../../admission/index.ts";
 import type { Clock, Timer } from "../../../base/index.ts";
 import { RedisSubscribers } from "../../../wire/index.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
-import type { Message } from "../executor/data-access.ts";
+import type { Message, SubscriptionKind } from "../executor/contract.ts";
+import { NameMap } from "../name-map.ts";
 import { PatternIndex } from "./pattern-index.ts";
 import { newsIntervalMs } from "./subscriber-news.ts";
-import type { StateBudget } from "../../../admission/index.ts";
-import {
-  nameBytes,
-  subscriberBytes,
-  type SubscriptionKind,
-  subscriptionKinds,
-} from "./subscription-kinds.ts";
+import { nameBytes, subscriberBytes, subscriptionKinds } from "./subscription-kinds.ts";
 
 /** The subscribers of a member that is silent for so long are taken to be gone, milliseconds. */
 const silenceMsMax = 3 * newsIntervalMs;

@@ -6,8 +6,9 @@
 
 import type { Clock, MemberId, Timer } from "../../../base/index.ts";
 import type { PeerMessaging } from "../../../node/handle.ts";
-import { RedisSubscribers, type RedisSubscriberCount } from "../../../wire/index.ts";
-import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
+import { type RedisSubscriberCount, RedisSubscribers } from "../../../wire/index.ts";
+import type { SubscriptionKind } from "../executor/contract.ts";
+import { subscriptionKinds } from "./subscription-kinds.ts";
 
 /** While there are subscribers the others hear from this member so often, milliseconds. */
 export const newsIntervalMs = 1_000;

@@ -1,7 +1,9 @@
+// The kinds of subscriptions, and the memory that they take.
+
+import type { SubscriptionKind } from "../executor/contract.ts";
+
 /** Members name them to each other by their places here. */
 export const subscriptionKinds = ["channels", "patterns", "shardChannels"] as const;
-
-export type SubscriptionKind = (typeof subscriptionKinds)[number];
 
 /** About what a name takes on a member, with the tables of a pattern that has been tried. */
 export function nameBytes(kind: SubscriptionKind, name: string): number {

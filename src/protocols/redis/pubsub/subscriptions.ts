@@ -3,16 +3,16 @@
 // reach whoever asks for such channels by name, since a setting of one member would not count on
 // the others.
 
-import { NameMap } from "../name-map.ts";
+import type { StateBudget } from "../../../admission/index.ts";
 import { type Clock, type Steps, utf8 } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import type { StateBudget } from "../../../admission/index.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
 import type { KeyEvent } from "../commands/execution.ts";
 import type { MissedKey } from "../commands/key-uses.ts";
-import type { DataAccess, Happened, Message } from "../executor/data-access.ts";
+import type { ChangeFeed, Changes, Message, SubscriptionKind } from "../executor/contract.ts";
 import { Glob } from "../glob.ts";
-import type { Session } from "../connection/session.ts";
+import { NameMap } from "../name-map.ts";
+import type { PushTarget } from "../resp/push-target.ts";
 import { invalidationChannel } from "../tracking/invalidation.ts";
 import { DeliveryQueue } from "./delivery-queue.ts";
 import { FanOut } from "./fan-out.ts";
@@ -20,25 +20,27 @@ import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keys
 import { PatternIndex } from "./pattern-index.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
 import { SubscriberNews } from "./subscriber-news.ts";
-import {
-  nameBytes,
-  subscriberBytes,
-  type SubscriptionKind,
-  subscriptionKinds,
-} from "./subscription-kinds.ts";
+import { nameBytes, subscriberBytes, subscriptionKinds } from "./subscription-kinds.ts";
 import { UnreadMessages } from "./unread-messages.ts";
+
+/** A client with the names that it is subscribed to, which have a character for each byte. */
+export interface Subscriber extends Readonly<Record<SubscriptionKind, Set<string>>> {
+  readonly link: PushTarget;
+}
+
+type Node = Pick<NodeHandle, "peers" | "reportFault">;
 
 interface Audience {
   readonly name: Uint8Array;
-  readonly sessions: Set<Session>;
+  readonly sessions: Set<Subscriber>;
   /** The one of them for whom the name itself is counted. */
-  payer: Session;
+  payer: Subscriber;
 }
 
 /** About what the objects of an event or a message take. */
 const itemOverheadBytes = 250;
 
-function sizeOf(events: Happened["events"], messages: Happened["messages"]): number {
+function sizeOf(events: Changes["events"], messages: Changes["messages"]): number {
   return (
     (events.length + messages.length) * itemOverheadBytes +
     events.reduce((sum, { key }) => sum + key.length, 0) +
@@ -50,8 +52,8 @@ export class Subscriptions {
   /** Those of the other members. */
   readonly remote: RemoteSubscribers;
   readonly #news: SubscriberNews;
-  readonly #data: DataAccess;
-  readonly #handle: Pick<NodeHandle, "peers">;
+  readonly #changes: ChangeFeed;
+  readonly #node: Node;
   readonly #keyspaceEvents: KeyspaceEvents;
   /** By name, with a character for each byte. */
   readonly #audiences = {
@@ -70,16 +72,14 @@ export class Subscriptions {
   #stopFollowing: (() => void) | undefined;
 
   constructor(
-    data: DataAccess,
-    {
-      handle,
-      state,
-    }: { readonly handle: Pick<NodeHandle, "peers" | "reportFault">; readonly state: StateBudget },
+    changes: ChangeFeed,
+    node: Node,
+    state: StateBudget,
     keyspaceEvents: KeyspaceEvents,
     clock: Pick<Clock, "after" | "monotonicMs" | "soon">,
   ) {
-    this.#data = data;
-    this.#handle = handle;
+    this.#changes = changes;
+    this.#node = node;
     this.#budget = state;
     // Beside the budget, so that what others keep disconnects nobody.
     this.#unread = new UnreadMessages(state.bytesMax);
@@ -88,23 +88,22 @@ export class Subscriptions {
     this.#deliveries = new DeliveryQueue(clock, {
       end: () => this.#fanOut.flush(),
       onFault: (error) => {
-        handle.reportFault("deliver", error);
+        node.reportFault("deliver", error);
         this.disconnectAll();
       },
     });
     this.remote = new RemoteSubscribers(clock, state);
-    this.#news = new SubscriberNews(this.#audiences, handle.peers, clock);
-    handle.peers.listener = (news) => this.remote.hear(news);
-    data.followMisses?.((keys) => this.#deliverMisses(keys));
+    this.#news = new SubscriberNews(this.#audiences, node.peers, clock);
+    node.peers.listener = (news) => this.remote.hear(news);
   }
 
   stop(): void {
-    this.#handle.peers.listener = undefined;
+    this.#node.peers.listener = undefined;
     this.remote.stop();
     this.#news.stop();
   }
 
-  hasRoomFor(session: Session, kind: SubscriptionKind, names: readonly Uint8Array[]): boolean {
+  hasRoomFor(session: Subscriber, kind: SubscriptionKind, names: readonly Uint8Array[]): boolean {
     let bytes = 0;
     for (const text of names.map(latin1)) {
       const audience = this.#audiences[kind].get(text);
@@ -114,7 +113,7 @@ export class Subscriptions {
     return this.#budget.hasRoomFor(session, bytes);
   }
 
-  add(session: Session, kind: SubscriptionKind, name: Uint8Array): void {
+  add(session: Subscriber, kind: SubscriptionKind, name: Uint8Array): void {
     const text = latin1(name);
     const audiences = this.#audiences[kind];
     let audience = audiences.get(text);
@@ -134,16 +133,16 @@ export class Subscriptions {
     audience.sessions.add(session);
     session[kind].add(text);
     this.#news.changed(kind, text);
-    this.#stopFollowing ??= this.#data.follow((happened) => this.#deliver(happened));
+    this.#stopFollowing ??= this.#changes.subscribe((changes) => this.#deliver(changes));
   }
 
-  remove(session: Session, kind: SubscriptionKind, name: Uint8Array): void {
+  remove(session: Subscriber, kind: SubscriptionKind, name: Uint8Array): void {
     this.#remove(session, kind, latin1(name));
     this.#restIfIdle();
   }
 
   /** Of a connection that is closed or reset. */
-  forget(session: Session): void {
+  forget(session: Subscriber): void {
     this.#unread.forget(session.link);
     for (const kind of subscriptionKinds) {
       for (const text of session[kind]) {
@@ -237,7 +236,7 @@ export class Subscriptions {
     return texts.map((text) => this.#audiences.patterns.get(text) as Audience);
   }
 
-  #remove(session: Session, kind: SubscriptionKind, text: string): void {
+  #remove(session: Subscriber, kind: SubscriptionKind, text: string): void {
     const audience = this.#audiences[kind].get(text);
     session[kind].delete(text);
     if (audience?.sessions.delete(session) === true) {
@@ -282,7 +281,7 @@ export class Subscriptions {
   }
 
   /** Reads are not in the log, so only subscribers of this member hear of them. */
-  #deliverMisses(keys: readonly MissedKey[]): void {
+  notifyMisses(keys: readonly MissedKey[]): void {
     if (this.#keyspaceEvents.eventClasses?.includes("m") !== true) {
       return;
     }
@@ -290,7 +289,7 @@ export class Subscriptions {
     this.#deliver({ events, messages: [] });
   }
 
-  #deliver({ events, messages, isGap }: Happened): void {
+  #deliver({ events, messages, isGap }: Changes): void {
     const { eventClasses } = this.#keyspaceEvents;
     const isTold = eventClasses === undefined ? this.#askers.size > 0 : eventClasses !== "";
     const told = isTold ? events : [];
@@ -304,8 +303,8 @@ export class Subscriptions {
 
   /** One for each message. Those of events stand where the commands have caused them. */
   *#stepsOf(
-    events: Happened["events"],
-    messages: Happened["messages"],
+    events: Changes["events"],
+    messages: Changes["messages"],
     eventClasses: string | undefined,
   ): Steps<void> {
     let told = 0;

@@ -3,9 +3,9 @@
 // has stalled (flow/buffered-total.ts). Those that share a copy count a part of it each.
 
 import { countedBytesMin } from "../../../net/listener/index.ts";
-import type { Link } from "../connection/session.ts";
+import type { PushTarget } from "../resp/push-target.ts";
 
-export type Reader = Pick<Link, "protocolVersion" | "send" | "unsentBytes" | "drop">;
+export type Reader = Pick<PushTarget, "protocolVersion" | "send" | "unsentBytes" | "drop">;
 
 export class UnreadMessages {
   readonly #bytesMax: number;

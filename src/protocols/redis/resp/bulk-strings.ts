@@ -4,13 +4,14 @@
 import {
   concatBytes,
   emptyBytes,
+  fromUtf8,
   newBytes,
   partOf,
   putPart,
   totalLength,
   utf8,
 } from "../../../base/index.ts";
-import { latin1, textOfDouble } from "../commands/arguments/arguments.ts";
+import { textOfDouble } from "../commands/arguments/arguments.ts";
 import { DoubleReply, MapReply, NullArray, type Reply } from "./reply.ts";
 
 type Item = Uint8Array | number | null | readonly Item[];
@@ -77,7 +78,7 @@ export class BulkStrings {
     const next = (): Item => {
       const marker = bytes[at];
       const lineEnd = bytes.indexOf(carriageReturn, at);
-      const length = Number(latin1(bytes.subarray(at + 1, lineEnd)));
+      const length = Number(fromUtf8(bytes.subarray(at + 1, lineEnd)));
       at = lineEnd + 2;
       if (marker === colon || length < 0) {
         return marker === colon ? length : null;
@@ -258,7 +259,7 @@ function inNewForm(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
       changed.set(newNull, to);
       to += newNull.length;
     } else if (chunk[start] === star) {
-      const pairs = utf8(`${Number(latin1(chunk.subarray(start + 1, at))) / 2}\r\n`);
+      const pairs = utf8(`${Number(fromUtf8(chunk.subarray(start + 1, at))) / 2}\r\n`);
       changed[to++] = percent;
       changed.set(pairs, to);
       to += pairs.length;

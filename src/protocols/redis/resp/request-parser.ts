@@ -4,7 +4,6 @@
 // Arguments are views of the chunks that the socket gave. One that comes in several reads gets a
 // buffer of its own, which the later reads fill directly.
 
-import { commandNameBytesMax } from "../commands/limits.ts";
 import { emptyBytes, Fifo } from "../../../base/index.ts";
 import { splitInline } from "./inline-request.ts";
 
@@ -36,6 +35,9 @@ export const limits = {
 export const requestBytesMax: number = 64 * 1024 * 1024;
 /** What an argument takes beside its bytes. */
 export const argumentOverheadBytes = 200;
+
+/** No command has a longer name. */
+const cachedNameBytesMax = 32;
 
 const star = 0x2a;
 const dollar = 0x24;
@@ -206,7 +208,7 @@ export class RequestParser {
     const chunk = this.#chunk;
     if (!this.#isTooLarge && from + length + 2 <= chunk.length) {
       this.#take(
-        this.#name === undefined && length <= commandNameBytesMax
+        this.#name === undefined && length <= cachedNameBytesMax
           ? this.#nameAt(from, length)
           : this.#view(from, length),
       );

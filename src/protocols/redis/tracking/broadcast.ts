@@ -1,7 +1,7 @@
 // What one entry of the log has changed under one prefix. All clients with that prefix share it,
 // and those with the same rights share the message too.
 
-import type { Session } from "../connection/session.ts";
+import type { ClientAccess } from "../acl/client-access.ts";
 import { Invalidation } from "./invalidation.ts";
 
 export interface ChangedKey {
@@ -44,17 +44,17 @@ export class Broadcast {
   }
 
   /** Names each key once that the client may read; undefined if there is none. */
-  static messageOf(run: readonly Broadcast[], session: Session): Invalidation | undefined {
-    const { enabled, revision } = session.member.requests.handle.auth;
-    const isLimited = enabled || session.acl !== undefined;
-    const rights = isLimited ? `${revision} ${session.isLoggedIn} ${session.user}` : "";
-    const id = `${run.map((each) => each.#id).join()} ${rights}`;
+  static messageOf(
+    run: readonly Broadcast[],
+    access: Pick<ClientAccess, "mayRead" | "permissionsId">,
+  ): Invalidation | undefined {
+    const id = `${run.map((each) => each.#id).join()} ${access.permissionsId}`;
     const messages = (run.at(-1) as Broadcast).#messages;
     if (!messages.has(id)) {
       const readable = new Map<string, Uint8Array>();
       for (const { keys } of run) {
         for (const { key, name, databaseIndex } of keys) {
-          if (session.mayRead(databaseIndex, key)) {
+          if (access.mayRead(databaseIndex, key)) {
             readable.set(name, key);
           }
         }

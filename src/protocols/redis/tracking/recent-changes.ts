@@ -3,7 +3,14 @@
 
 import type { Clock } from "../../../base/index.ts";
 import { NameMap } from "../name-map.ts";
-import type { Change } from "./tracked-client.ts";
+
+export interface Change {
+  readonly time: number;
+  /** Its place among the events told at that time. */
+  readonly at: number;
+  /** Undefined when any key may have changed. */
+  readonly name: string | undefined;
+}
 
 export class RecentChanges {
   /** Clients with scripts under way. Without any, nothing is kept. */

@@ -5,28 +5,40 @@
 // way wait until it is known where the command stood among them. A write's place is told by its
 // outcome, a read's by what had been told when it ran.
 
-import { utf8 } from "../../../base/index.ts";
+import type { StateBudget } from "../../../admission/index.ts";
+import { type Clock, utf8 } from "../../../base/index.ts";
+import type { ClientAccess } from "../acl/client-access.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
 import type { Command } from "../commands/command.ts";
 import { loggedCommands as known } from "../commands/index.ts";
 import { keysOf } from "../commands/rights.ts";
-import type { DataCommand, Happened, OnExecuted } from "../executor/data-access.ts";
+import type { Changes, DataCommand, OnExecuted } from "../executor/contract.ts";
+import type { PushTarget } from "../resp/push-target.ts";
 import { encodePush } from "../resp/reply-writer.ts";
-import type { Session } from "../connection/session.ts";
 import { Broadcast } from "./broadcast.ts";
 import { Invalidation } from "./invalidation.ts";
-import type { Tracking } from "./tracking.ts";
+import type { Change } from "./recent-changes.ts";
+import type { CachingClient, Tracking } from "./tracking.ts";
 
 const ofAllKeys = new Invalidation(null);
 /** Changes that wait for a command. If there are more, the client is told that all has changed. */
 const waitingMax = 10_000;
 
-export interface Change {
-  readonly time: number;
-  /** Its place among the events told at that time. */
-  readonly at: number;
-  /** Undefined when any key may have changed. */
-  readonly name: string | undefined;
+/** A connection that may get invalidations, its own or redirected ones. */
+interface Receiver {
+  readonly link: PushTarget;
+  readonly isSubscriber: boolean;
+}
+
+interface Owner extends Receiver {
+  readonly access: Pick<ClientAccess, "mayRead" | "permissionsId" | "readableKeys">;
+}
+
+interface Parts {
+  readonly tracking: Tracking;
+  readonly clients: { get(id: number): Receiver | undefined };
+  readonly budget: Pick<StateBudget, "add">;
+  readonly clock: Pick<Clock, "soon">;
 }
 
 export interface TrackingOptions {
@@ -61,15 +73,16 @@ export function prefixBytes(prefix: string): number {
   return 400 + prefix.length;
 }
 
-export class TrackedClient {
+export class TrackedClient implements CachingClient {
   options: TrackingOptions;
   readonly prefixes = new Set<string>();
   /** As CLIENT CACHING has said of the next command. */
   caching: boolean | undefined;
   isRedirectBroken = false;
-  readonly #session: Session;
+  readonly #owner: Owner;
+  readonly #parts: Parts;
   readonly #tracking: Tracking;
-  #readableKeys: Session["readableKeys"];
+  #readableKeys: ClientAccess["readableKeys"];
   #steps: Step[] = [];
   #next = 0;
   #isUnderWay = false;
@@ -83,25 +96,26 @@ export class TrackedClient {
   /** Of the broadcasting way, by prefix: gathered until the next reply or turn. */
   readonly #gathered = new Map<string, Broadcast[]>();
 
-  constructor(session: Session, tracking: Tracking, options: TrackingOptions) {
-    this.#session = session;
-    this.#tracking = tracking;
+  constructor(owner: Owner, parts: Parts, options: TrackingOptions) {
+    this.#owner = owner;
+    this.#parts = parts;
+    this.#tracking = parts.tracking;
     this.options = options;
-    this.#readableKeys = session.readableKeys;
-    tracking.join(this);
+    this.#readableKeys = owner.access.readableKeys;
+    parts.tracking.join(this);
   }
 
   /** Whether it may read less than at the last call: its cache could not be kept current then. */
   hasLostKeys(): boolean {
     const before = this.#readableKeys;
-    const now = this.#session.readableKeys;
+    const now = this.#owner.access.readableKeys;
     this.#readableKeys = now;
     return now !== "all" && (before === "all" || !new Set(before).isSubsetOf(new Set(now)));
   }
 
   addPrefix(prefix: string): void {
     if (!this.prefixes.has(prefix)) {
-      this.#session.member.requests.state.add(this.#session, prefixBytes(prefix));
+      this.#parts.budget.add(this.#owner, prefixBytes(prefix));
     }
     this.prefixes.add(prefix);
     this.#tracking.addPrefix(prefix, this);
@@ -112,7 +126,7 @@ export class TrackedClient {
     this.end();
     this.#isClosed = true;
     for (const prefix of this.prefixes) {
-      this.#session.member.requests.state.add(this.#session, -prefixBytes(prefix));
+      this.#parts.budget.add(this.#owner, -prefixBytes(prefix));
       this.#tracking.removePrefix(prefix, this);
     }
     this.#tracking.leave(this);
@@ -135,12 +149,12 @@ export class TrackedClient {
       }
       return { keys, tellsReads, place: undefined };
     });
-    return (at, happened, index, called) => {
+    return (at, changes, index, called) => {
       const step = this.#steps[at];
       if (step === undefined) {
         return;
       }
-      step.place = happened === undefined ? this.#now() : this.#placeIn(happened, index);
+      step.place = changes === undefined ? this.#now() : this.#placeIn(changes, index);
       if (step.tellsReads) {
         const read = called?.reads.keysOf(index);
         step.keys = read === undefined ? [] : this.#follow(read, step.place);
@@ -253,9 +267,9 @@ export class TrackedClient {
     return { time: this.#tracking.time + 1, from: 0, to: 0 };
   }
 
-  #placeIn(happened: Happened, index: number): Place {
-    const ends = happened.eventEnds ?? [];
-    const time = this.#tracking.timeOf(happened);
+  #placeIn(changes: Changes, index: number): Place {
+    const ends = changes.eventEnds ?? [];
+    const time = this.#tracking.timeOf(changes);
     return { time, from: index === 0 ? 0 : (ends[index - 1] ?? 0), to: ends[index] ?? 0 };
   }
 
@@ -307,7 +321,7 @@ export class TrackedClient {
 
   #gather(broadcast: Broadcast): void {
     if (this.#gathered.size === 0 && !this.#isUnderWay) {
-      this.#session.member.clock.soon(() => this.#tellGathered());
+      this.#parts.clock.soon(() => this.#tellGathered());
     }
     const run = this.#gathered.get(broadcast.prefix) ?? [];
     run.push(broadcast);
@@ -316,7 +330,7 @@ export class TrackedClient {
 
   #tellGathered(): void {
     for (const run of this.#gathered.values()) {
-      const message = Broadcast.messageOf(run, this.#session);
+      const message = Broadcast.messageOf(run, this.#owner.access);
       if (message !== undefined) {
         this.#send(message);
       }
@@ -328,9 +342,9 @@ export class TrackedClient {
     if (this.#isClosed) {
       return;
     }
-    const { link, member } = this.#session;
+    const { link } = this.#owner;
     const { redirect } = this.options;
-    const target = redirect === 0 ? this.#session : member.sessions.get(redirect);
+    const target = redirect === 0 ? this.#owner : this.#parts.clients.get(redirect);
     if (target === undefined || target.link.isEnding) {
       this.isRedirectBroken = redirect !== 0;
       if (this.isRedirectBroken && link.protocolVersion === 3) {

@@ -7,58 +7,65 @@
 //
 // As in Redis, keys are known by their names alone: a change in any database counts.
 
-import type { Clock } from "../../../base/index.ts";
 import type { WatchedMember } from "../../../admission/index.ts";
+import type { Clock } from "../../../base/index.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
-import type { DataAccess, Happened } from "../executor/data-access.ts";
-import { unknownChanges } from "../executor/happened.ts";
-import type { Settings } from "../admin/config/settings.ts";
+import type { ChangeFeed, Changes } from "../executor/contract.ts";
+import { unknownChanges } from "../executor/change-feed.ts";
 import { Broadcast, type ChangedKey } from "./broadcast.ts";
 import { IsolationWatch } from "./isolation-watch.ts";
 import { KeyHolders } from "./key-holders.ts";
-import { RecentChanges } from "./recent-changes.ts";
-import type { Change, TrackedClient } from "./tracked-client.ts";
+import { type Change, RecentChanges } from "./recent-changes.ts";
 
 /** When there is too much, one of so many parts is dropped at once. */
 const droppedParts = 100;
 /** Forgotten in one turn of the event loop when a client leaves. */
 const releasedKeysMax = 5_000;
 
+/** A client, as the tracking table notifies it. */
+export interface CachingClient {
+  /** All keys have changed, or one that the client has read or is reading. */
+  changed(change: Change): void;
+  /** Keys with one of its prefixes have changed. */
+  hear(broadcast: Broadcast): void;
+  /** The table drops a key that the client has read. */
+  invalidate(name: string): void;
+}
+
 export class Tracking {
   readonly recent: RecentChanges;
-  readonly #data: DataAccess;
-  readonly #settings: Pick<Settings, "get">;
+  readonly #changes: ChangeFeed;
   readonly #clock: Pick<Clock, "soon" | "after">;
   readonly #member: WatchedMember;
   /** For what clients have read, whatever the number of keys. */
   readonly #rememberedBytesMax: number;
-  readonly #clients = new Set<TrackedClient>();
+  readonly #clients = new Set<CachingClient>();
   /** What clients have read before. */
-  readonly #remembered = new KeyHolders<TrackedClient>();
+  readonly #remembered = new KeyHolders<CachingClient>();
   /** What clients read with the commands that are under way. */
-  readonly #beingRead = new KeyHolders<TrackedClient>();
+  readonly #beingRead = new KeyHolders<CachingClient>();
   /** Clients in the broadcasting way, by prefix. */
-  readonly #prefixes = new Map<string, Set<TrackedClient>>();
+  readonly #prefixes = new Map<string, Set<CachingClient>>();
   /** Of the prefixes, so that a key is looked up once for each. */
   #prefixLengths: readonly number[] = [];
   /** Counts what was told. */
   #time = 0;
-  #times = new WeakMap<Happened, number>();
+  #keysMax = Number.POSITIVE_INFINITY;
+  #times = new WeakMap<Changes, number>();
   #stopFollowing: (() => void) | undefined;
   #isolation: IsolationWatch | undefined;
 
   constructor(
-    data: DataAccess,
+    changes: ChangeFeed,
     member: WatchedMember,
-    settings: Pick<Settings, "get">,
+
     clock: Pick<Clock, "soon" | "after">,
     rememberedBytesMax: number,
   ) {
     this.#rememberedBytesMax = rememberedBytesMax;
     this.recent = new RecentChanges(clock);
     this.#member = member;
-    this.#data = data;
-    this.#settings = settings;
+    this.#changes = changes;
     this.#clock = clock;
   }
 
@@ -76,20 +83,20 @@ export class Tracking {
     return this.#time;
   }
 
-  /** When `happened` was told. */
-  timeOf(happened: Happened): number {
-    return this.#times.get(happened) ?? this.#time;
+  /** When `changes` was told. */
+  timeOf(changes: Changes): number {
+    return this.#times.get(changes) ?? this.#time;
   }
 
-  join(client: TrackedClient): void {
+  join(client: CachingClient): void {
     this.#clients.add(client);
-    this.#stopFollowing ??= this.#data.follow((happened) => this.#onHappened(happened));
+    this.#stopFollowing ??= this.#changes.subscribe((changes) => this.#onChanges(changes));
     this.#isolation ??= new IsolationWatch(this.#member, this.#clock, () =>
-      this.#onHappened(unknownChanges()),
+      this.#onChanges(unknownChanges()),
     );
   }
 
-  leave(client: TrackedClient): void {
+  leave(client: CachingClient): void {
     this.#clients.delete(client);
     if (this.#clients.size === 0) {
       this.#stopFollowing?.();
@@ -101,13 +108,13 @@ export class Tracking {
     this.#release(client);
   }
 
-  addPrefix(prefix: string, client: TrackedClient): void {
+  addPrefix(prefix: string, client: CachingClient): void {
     const clients = this.#prefixes.get(prefix) ?? new Set();
     this.#prefixes.set(prefix, clients.add(client));
     this.#countPrefixes();
   }
 
-  removePrefix(prefix: string, client: TrackedClient): void {
+  removePrefix(prefix: string, client: CachingClient): void {
     const clients = this.#prefixes.get(prefix);
     clients?.delete(client);
     if (clients?.size === 0) {
@@ -125,30 +132,35 @@ export class Tracking {
   }
 
   /** Returns false if it is reading that key already. */
-  beginReading(key: string, client: TrackedClient): boolean {
+  beginReading(key: string, client: CachingClient): boolean {
     return this.#beingRead.add(key, client);
   }
 
-  endReading(client: TrackedClient): void {
+  endReading(client: CachingClient): void {
     this.recent.clients.delete(client);
     this.#beingRead.release(client, Number.POSITIVE_INFINITY);
   }
 
-  remember(key: string, client: TrackedClient): void {
+  remember(key: string, client: CachingClient): void {
     this.#remembered.add(key, client);
-    this.limit();
+    this.#evict();
   }
 
   /** Returns whether the client had the key. */
-  forget(key: string, client: TrackedClient): boolean {
+  forget(key: string, client: CachingClient): boolean {
     return this.#remembered.delete(key, client);
   }
 
-  /** Drops what is too much, the oldest first. */
-  limit(): void {
-    const keysMax = Number(this.#settings.get("tracking-table-max-keys")) || Infinity;
+  /** As `tracking-table-max-keys`: 0 for no limit. */
+  setKeysMax(keysMax: number): void {
+    this.#keysMax = keysMax || Number.POSITIVE_INFINITY;
+    this.#evict();
+  }
+
+  /** Evicts the oldest keys while the table is too large. */
+  #evict(): void {
     const remembered = this.#remembered;
-    while (remembered.size > keysMax || remembered.sizeBytes > this.#rememberedBytesMax) {
+    while (remembered.size > this.#keysMax || remembered.sizeBytes > this.#rememberedBytesMax) {
       for (const key of remembered.oldest(Math.ceil(remembered.size / droppedParts))) {
         for (const client of remembered.of(key)) {
           client.invalidate(key);
@@ -157,7 +169,7 @@ export class Tracking {
     }
   }
 
-  #release(client: TrackedClient): void {
+  #release(client: CachingClient): void {
     if (this.#remembered.release(client, releasedKeysMax)) {
       this.#clock.soon(() => this.#release(client));
     }
@@ -167,11 +179,11 @@ export class Tracking {
     this.#prefixLengths = [...new Set([...this.#prefixes.keys()].map(({ length }) => length))];
   }
 
-  #onHappened(happened: Happened): void {
-    this.#times.set(happened, ++this.#time);
+  #onChanges(changes: Changes): void {
+    this.#times.set(changes, ++this.#time);
     const time = this.#time;
     const byPrefix = new Map<string, ChangedKey[]>();
-    happened.events.forEach(({ eventClass, key, databaseIndex }, at) => {
+    changes.events.forEach(({ eventClass, key, databaseIndex }, at) => {
       if (eventClass === "-") {
         this.#broadcast(byPrefix);
         this.#remembered.clear();

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../../../src/base/index.ts";
-import { Samples } from "../../../../src/protocols/redis/admin/samples.ts";
+import { Samples } from "../../../../src/protocols/redis/statistics/samples.ts";
 import { startServer } from "../../../../src/server/member-server.ts";
 import { configOf } from "../../../../src/server/node-options.ts";
 import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { must, nobody } from "../../../../src/base/index.ts";
 import { Paused } from "../../../../src/protocols/redis/commands/transaction.ts";
-import type { MemberData } from "../../../../src/protocols/redis/index.ts";
+import type { Executor } from "../../../../src/protocols/redis/index.ts";
 import { pauseQuestion } from "../../../../src/protocols/redis/admin/clients/pause-commands.ts";
 import {
   startTestCluster,
@@ -108,10 +108,10 @@ it("holds on a member that starts during it", async () => {
   const redis = await RedisCluster.start(3);
   const { leader, follower } = redis.cluster;
   await redis.on(leader, ({ pause }) => pause.begin("WRITE", 3_000));
-  // Each call has a new `MemberData`, as after a start.
+  // Each call has a new `Executor`, as after a start.
   const tookMs = await redis.on(follower, async (data) => {
     const sinceMs = redis.cluster.world.scheduler.nowMs;
-    await data.run(nobody, [commandOf("SET key value")]);
+    await data.commands.run(nobody, [commandOf("SET key value")]);
     return redis.cluster.world.scheduler.nowMs - sinceMs;
   });
   expect(tookMs).toBeGreaterThan(2_900);
@@ -119,14 +119,14 @@ it("holds on a member that starts during it", async () => {
 });
 
 /** Two writes of one connection that take an entry each, on a member that has heeded no pause. */
-async function lastOfTwoWrites(prepare: (redis: RedisCluster) => (data: MemberData) => void) {
+async function lastOfTwoWrites(prepare: (redis: RedisCluster) => (data: Executor) => void) {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   await redis.on(leader, ({ pause }) => pause.begin("WRITE", 1).then(() => pause.end()));
   const meanwhile = prepare(redis);
   const writes = ["1", "2"].map((digit) => commandOf(`SET key ${digit.repeat(600_000)}`));
   await redis.on(leader, (data) => {
-    const replies = data.run(nobody, writes);
+    const replies = data.commands.run(nobody, writes);
     meanwhile(data);
     return replies;
   });

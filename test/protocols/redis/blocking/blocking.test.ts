@@ -207,12 +207,12 @@ it("waits on a connection as Redis does", async () => {
   };
   // What follows in a pipeline waits too, also when its turn took long.
   const { data } = world;
-  const follow = data.follow.bind(data);
-  data.follow = (listener) => {
+  const subscribe = data.subscribe.bind(data);
+  data.subscribe = (listener) => {
     for (const untilMs = performance.now() + 15; performance.now() < untilMs;) {
       // Keeps the event loop busy.
     }
-    return follow(listener);
+    return subscribe(listener);
   };
   await talk(world.connect(), [
     ["BLPOP k x", "-ERR timeout is not a float or out of range;"],
@@ -386,9 +386,9 @@ it("lets no client that waits overtake the push of another user", async () => {
   const { redis } = await WaitingCluster.start(1);
   const userOf = (user: string) => ({ user, authRevision: 1 });
   await redis.on(redis.cluster.leader, async (data) => {
-    void data.run(userOf("ann"), [commandOf("SET other 1")]);
-    void data.run(userOf("bob"), [commandOf("RPUSH k 1 2")]);
-    await data.run(userOf("ann"), [{ ...commandOf("BLPOP k 0"), ticket: 0 }]);
+    void data.commands.run(userOf("ann"), [commandOf("SET other 1")]);
+    void data.commands.run(userOf("bob"), [commandOf("RPUSH k 1 2")]);
+    await data.commands.run(userOf("ann"), [{ ...commandOf("BLPOP k 0"), ticket: 0 }]);
   });
   expect(await redis.run(redis.cluster.leader, "LRANGE k 0 -1")).toEqual([["2"]]);
 });

@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from "vitest";
 import { type Clock, QuorateError } from "../../../../src/base/index.ts";
-import { LeftPlaces } from "../../../../src/protocols/redis/blocking/left-places.ts";
+import { WaitQueueProposer } from "../../../../src/protocols/redis/executor/wait-queue-proposer.ts";
 import { RedisPlace } from "../../../../src/wire/index.ts";
 
 it.each([
@@ -12,8 +12,12 @@ it.each([
 ] as const)("after %s, plans %i further tries", async (code, tries) => {
   const after = vi.fn<Clock["after"]>();
   const failed = Promise.reject(new QuorateError(code));
-  const left = new LeftPlaces({ soon: (run) => run(), after }, () => failed);
-  left.add(RedisPlace.create());
+  const left = new WaitQueueProposer(
+    { soon: (run) => run(), after },
+    () => "1.1",
+    () => failed,
+  );
+  left.leave([RedisPlace.create()]);
   await expect(failed).rejects.toThrow(QuorateError);
   expect(after).toHaveBeenCalledTimes(tries);
 });

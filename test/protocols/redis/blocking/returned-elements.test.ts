@@ -5,9 +5,9 @@ import { nobody } from "../../../../src/base/index.ts";
 import { BlockedClients } from "../../../../src/protocols/redis/blocking/blocked-clients.ts";
 import type { Wait } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
-import { MemberData } from "../../../../src/protocols/redis/index.ts";
-import type { SimMember } from "../../../sim/member.ts";
+import { createExecutor } from "../../../../src/protocols/redis/index.ts";
 import { healthyLink } from "../../../sim/devices/network.ts";
+import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
 import { type Plain, plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
@@ -23,7 +23,7 @@ async function start([fill, show]: readonly [string, string], line: string) {
   const { cluster } = redis;
   const follower = cluster.world.members.find((each) => each !== cluster.leader) as SimMember;
   const process = follower.process as SimProcess;
-  const data = new MemberData(follower.node as never, redis.rng, process.clock);
+  const data = createExecutor(follower.node as never, redis.rng, process.clock);
   const blocked = new BlockedClients(data, process.clock);
   const content = async (): Promise<unknown> => (await redis.run(cluster.leader, show))[0];
   await redis.run(follower, fill);
@@ -46,7 +46,7 @@ async function start([fill, show]: readonly [string, string], line: string) {
     /** The follower is cut off once it has executed the commands. */
     disconnect(): void {
       process.run(() => clients.forEach((client) => blocked.lose(client)));
-      const stop = data.follow(() => {
+      const stop = data.changes.subscribe(() => {
         cluster.setCut(follower, true);
         stop();
       });

@@ -4,7 +4,11 @@ import { nobody } from "../../../../src/base/index.ts";
 import { BlockedClients } from "../../../../src/protocols/redis/blocking/blocked-clients.ts";
 import type { Wait } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
-import { type DataCommand, MemberData } from "../../../../src/protocols/redis/index.ts";
+import {
+  type DataCommand,
+  createExecutor,
+  type Executor,
+} from "../../../../src/protocols/redis/index.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
@@ -14,7 +18,7 @@ import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 export class WaitingCluster {
   readonly redis: RedisCluster;
   readonly #blocked = new Map<SimMember, BlockedClients>();
-  readonly #data = new Map<SimMember, MemberData>();
+  readonly #data = new Map<SimMember, Executor>();
   /** Who was served, with what, in that order. */
   readonly served: string[] = [];
 
@@ -30,7 +34,7 @@ export class WaitingCluster {
     let blocked = this.#blocked.get(member);
     if (blocked === undefined) {
       const { clock } = member.process as SimProcess;
-      const data = new MemberData(member.node as never, this.redis.rng, clock);
+      const data = createExecutor(member.node as never, this.redis.rng, clock);
       blocked = new BlockedClients(data, clock);
       this.#blocked.set(member, blocked);
       this.#data.set(member, data);
@@ -59,15 +63,15 @@ export class WaitingCluster {
   /** The same for several connections at a time. */
   async supplyAll(member: SimMember, pipelines: readonly (readonly string[])[]): Promise<number> {
     const blocked = this.blockedOn(member);
-    const data = this.#data.get(member) as MemberData;
+    const data = this.#data.get(member) as Executor;
     let steps = 0;
-    const stop = data.follow(({ events }) => {
+    const stop = data.changes.subscribe(({ events }) => {
       steps += events.length > 0 ? 1 : 0;
     });
     (member.process as SimProcess).run(() => {
       for (const lines of pipelines) {
         const batch = lines.map(commandOf);
-        void data.run(nobody, batch);
+        void data.commands.run(nobody, batch);
         blocked.supply(batch);
       }
     });

@@ -7,7 +7,7 @@ import type { BlockedClient } from "../../../../src/protocols/redis/blocking/wai
 import type { Wait } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import { errorReplyOf } from "../../../../src/protocols/redis/errors.ts";
-import { MemberData } from "../../../../src/protocols/redis/index.ts";
+import { createExecutor, type Executor } from "../../../../src/protocols/redis/index.ts";
 import { ErrorReply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { pick } from "../../../sim/options.ts";
 import type { SimMember } from "../../../sim/member.ts";
@@ -28,7 +28,7 @@ export interface QueueKind {
 
 interface Door {
   readonly process: SimProcess;
-  readonly data: MemberData;
+  readonly data: Executor;
   readonly blocked: BlockedClients;
   /** Since `takeExcuses` was called last. */
   failedWaits: number;
@@ -76,10 +76,10 @@ export class WaitingLife {
       return;
     }
     if (!this.#doors.has(process)) {
-      const data = new MemberData(node as never, this.#rng, process.clock);
+      const data = createExecutor(node as never, this.#rng, process.clock);
       const blocked = new BlockedClients(data, process.clock);
       const door = { process, data, blocked, failedWaits: 0, hasGap: false };
-      data.follow(({ isGap = false }) => {
+      data.changes.subscribe(({ isGap = false }) => {
         door.hasGap ||= isGap;
       });
       this.#doors.set(process, door);
@@ -108,7 +108,7 @@ export class WaitingLife {
     const line = this.#draw(this.#kind.supplies);
     this.#on(member, async ({ data, blocked }) => {
       const batch = line.split(";").map(commandOf);
-      const replies = data.run(nobody, batch);
+      const replies = data.commands.run(nobody, batch);
       blocked.supply(batch);
       this.#unknown += line.includes("POP") ? 1 : 0;
       const given = elementsIn((await replies).map(plain));

@@ -277,7 +277,9 @@ describe("the work of commands", () => {
     const redis = await RedisCluster.start(3);
     const { leader, follower, world } = redis.cluster;
     const script = evalOf(`${big} ${often("'copy', 'b', 'k' .. i")}`);
-    expect(await redis.on(follower, (data) => data.run(nobody, [script]))).toEqual([tooLarge]);
+    expect(await redis.on(follower, (data) => data.commands.run(nobody, [script]))).toEqual([
+      tooLarge,
+    ]);
     world.kill(follower, false);
     world.start(follower);
     await redis.cluster.run(3_000);

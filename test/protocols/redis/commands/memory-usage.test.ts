@@ -93,7 +93,7 @@ it("reads what is not in memory, and gives all members the same in a script", as
   await redis.run(leader, `HSET k ${fields.join(" ")}`);
   const script = "return(redis.call('SET','size',redis.call('MEMORY','USAGE','k','SAMPLES',200)))";
   await redis.run(leader, `EVAL ${script} 0`);
-  const usage = await redis.on(follower, (data) => data.usage(nobody, 0, utf8("k"), 200));
+  const usage = await redis.on(follower, (data) => data.keyspace.usage(nobody, 0, utf8("k"), 200));
   expect(usage).toBeGreaterThan(2_000 * 150);
   for (const member of [leader, follower]) {
     expect(await redis.run(member, "GET size")).toEqual([String(usage)]);

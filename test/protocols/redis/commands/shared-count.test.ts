@@ -26,8 +26,8 @@ it.each([
   const used = vi.spyOn(ByteRun.prototype, "startOf");
   onTestFinished(() => used.mockRestore());
   const inSteps = await redis.on(leader, (data) => {
-    data.elementsAtOnceMax = 50;
-    return data.run(nobody, [commandOf(line)]);
+    data.options.elementsAtOnceMax = 50;
+    return data.commands.run(nobody, [commandOf(line)]);
   });
   expect(inSteps).toEqual([count]);
   const held = used.mock.contexts.map((run) => (run as ByteRun).count);

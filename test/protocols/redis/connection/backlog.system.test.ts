@@ -85,7 +85,7 @@ test.each(["leader", "follower"] as const)(
     let answeredBeforePut = Number.NaN;
     await redis.on(member, async (data) => {
       const flood = Array.from({ length: 50 }, async () => {
-        await data.run(nobody, commands);
+        await data.commands.run(nobody, commands);
         answered++;
       });
       await flood[0];
@@ -108,7 +108,7 @@ test.each(["leader", "follower"] as const)(
     const args = [utf8("missing"), new Uint8Array(1_000_000), utf8("XX")];
     const commands = [{ ...commandOf("SET"), args }, commandOf("INCR count")];
     const replies = await redis.on(redis.cluster[role], (data) =>
-      Promise.all(Array.from({ length: clients }, async () => data.run(nobody, commands))),
+      Promise.all(Array.from({ length: clients }, async () => data.commands.run(nobody, commands))),
     );
     const counts = replies.map((each) => each.map(plain)[1] as number).sort((a, b) => a - b);
     expect(counts).toEqual(Array.from({ length: clients }, (_, at) => at + 1));

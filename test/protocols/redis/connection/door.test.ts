@@ -165,10 +165,10 @@ test("a transaction may subscribe to more channels than a function takes argumen
 
 test("a transaction that fails leaves the connection in its database", async () => {
   const { data } = world;
-  const transact = data.transact.bind(data);
-  data.transact = () => Promise.reject(new ErrorReply("ERR refused"));
+  const transact = data.transactions.exec.bind(data.transactions);
+  data.transactions.exec = () => Promise.reject(new ErrorReply("ERR refused"));
   onTestFinished(() => {
-    data.transact = transact;
+    data.transactions.exec = transact;
   });
   await dialog([
     ["SET here 1;MULTI;SELECT 3;SET a 1;EXEC", "+OK;+OK;+QUEUED;+QUEUED;-ERR refused;"],

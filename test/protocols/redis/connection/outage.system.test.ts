@@ -4,7 +4,7 @@ import { Cluster, Redis } from "ioredis";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../../../src/base/index.ts";
 import { WriteBacklog } from "../../../../src/net/listener/index.ts";
-import { Outage } from "../../../../src/protocols/redis/connection/outage.ts";
+import { Outage } from "../../../../src/protocols/redis/session/outage.ts";
 import { startTestCluster } from "../../../../src/testing/index.ts";
 import { connectTo, portOf } from "../../../admission/secured-cluster.ts";
 import { RawClient } from "../support/door-world.ts";

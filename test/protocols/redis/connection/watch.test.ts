@@ -1,20 +1,18 @@
 // WATCH on a member: what counts as a change until EXEC.
 
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { utf8 } from "../../../../src/base/index.ts";
-import { Compactor } from "../../../../src/state/mvcc/compaction/compaction.ts";
-import { lookAt } from "../../../../src/protocols/redis/commands/watching.ts";
-import { unknownChanges } from "../../../../src/protocols/redis/executor/happened.ts";
-import { MemberData } from "../../../../src/protocols/redis/index.ts";
-import { LogEntries } from "../../../../src/protocols/redis/executor/log-entries.ts";
 import { StateBudget } from "../../../../src/admission/index.ts";
-import { DatabaseSwaps } from "../../../../src/protocols/redis/tracking/database-swaps.ts";
-import {
-  MissingKeys,
-  WatchedKeys,
-} from "../../../../src/protocols/redis/connection/watched-keys.ts";
+import { utf8 } from "../../../../src/base/index.ts";
+import { lookAt } from "../../../../src/protocols/redis/commands/watching.ts";
+import { MissingKeys, WatchedKeys } from "../../../../src/protocols/redis/session/watched-keys.ts";
+import type { ChangeFeed } from "../../../../src/protocols/redis/executor/contract.ts";
+import { unknownChanges } from "../../../../src/protocols/redis/executor/change-feed.ts";
+import { Proposer } from "../../../../src/protocols/redis/executor/proposer.ts";
+import { Transactions } from "../../../../src/protocols/redis/executor/transactions.ts";
+import { DatabaseSwaps } from "../../../../src/protocols/redis/session/database-swaps.ts";
 import { type EmbeddedNode, startNode } from "../../../../src/server/start-node.ts";
 import { KeySpace } from "../../../../src/state/keyspace/index.ts";
+import { Compactor } from "../../../../src/state/mvcc/compaction/compaction.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld } from "../support/command-world.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
@@ -70,9 +68,9 @@ test("what does not make a missing key changes nothing", async () => {
 
 /** The next EXEC reaches the log only after `meanwhile`, as on a busy cluster. */
 function delayExec(meanwhile: () => Promise<unknown>): void {
-  const send = vi.spyOn(LogEntries.prototype, "transaction");
+  const send = vi.spyOn(Proposer.prototype, "transaction");
   onTestFinished(() => send.mockRestore());
-  send.mockImplementationOnce(async function (this: LogEntries, ...request) {
+  send.mockImplementationOnce(async function (this: Proposer, ...request) {
     await meanwhile();
     return this.transaction(...request);
   });
@@ -99,8 +97,8 @@ test.each([
 });
 
 test("what a member applies to catch up for WATCH is no change", async () => {
-  using watch = vi.spyOn(MemberData.prototype, "watch");
-  watch.mockImplementationOnce(async function (this: MemberData, ...request) {
+  using watch = vi.spyOn(Transactions.prototype, "watch");
+  watch.mockImplementationOnce(async function (this: Transactions, ...request) {
     await other.send("SET lock 1");
     await other.send("DEL lock");
     return this.watch(...request);
@@ -149,9 +147,9 @@ test("a swap may undo one that a member has missed by installing a snapshot", ()
 });
 
 test("a missing key may have been there while a member was behind a snapshot", async () => {
-  let tell: Parameters<MemberData["follow"]>[0] | undefined;
+  let tell: Parameters<ChangeFeed["subscribe"]>[0] | undefined;
   const missing = new MissingKeys({
-    follow: (listener) => {
+    subscribe: (listener) => {
       tell = listener;
       return () => undefined;
     },

@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { nobody, SeededRng } from "../../../../src/base/index.ts";
-import type { MemberData } from "../../../../src/protocols/redis/index.ts";
+import type { Executor } from "../../../../src/protocols/redis/index.ts";
 import { VirtualEngine } from "../../../sim/devices/virtual-engine.ts";
 import { plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
@@ -22,8 +22,8 @@ async function startFilled(): Promise<RedisCluster> {
   return redis;
 }
 
-async function send(data: MemberData, line: string): Promise<unknown> {
-  return (await data.run(nobody, [commandOf(line)])).map(plain)[0];
+async function send(data: Executor, line: string): Promise<unknown> {
+  return (await data.commands.run(nobody, [commandOf(line)])).map(plain)[0];
 }
 
 /** Returns what tells how many records were on their way at the same time, at most. */

@@ -17,7 +17,9 @@ const sizes = {
 
 async function evaluate(redis: RedisCluster, script: string): Promise<unknown> {
   const command = { databaseIndex: 0, name: "eval", args: [script, "0"].map(utf8) };
-  return plain(await redis.on(redis.cluster.leader, (data) => data.run(nobody, [command])));
+  return plain(
+    await redis.on(redis.cluster.leader, (data) => data.commands.run(nobody, [command])),
+  );
 }
 
 /** Returns what tells the most memory that a store had when a transaction began. */
@@ -43,7 +45,9 @@ it("loads ahead for a few of many commands on large values", async () => {
   const bytesMax = watchMemory();
   const replies = await redis.on(redis.cluster.leader, (data) =>
     Promise.all(
-      keys.map((key) => data.transact(nobody, ["DEL none", `HSTRLEN ${key} f`].map(commandOf), [])),
+      keys.map((key) =>
+        data.transactions.exec(nobody, ["DEL none", `HSTRLEN ${key} f`].map(commandOf), []),
+      ),
     ),
   );
   expect(replies).toEqual(keys.map(() => [0, 1e6]));

@@ -18,7 +18,7 @@ type Words = readonly (string | number)[];
 async function send(redis: RedisCluster, [name, ...words]: Words): Promise<Plain> {
   const args = words.map((word) => utf8(String(word)));
   const replies = await redis.on(redis.cluster.leader, (data) =>
-    data.run(nobody, [{ databaseIndex: 0, name: String(name), args }]),
+    data.commands.run(nobody, [{ databaseIndex: 0, name: String(name), args }]),
   );
   return replies.map(plain)[0] as Plain;
 }

@@ -4,7 +4,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { must, nobody } from "../../../../src/base/index.ts";
 import { PeerExchange } from "../../../../src/node/peers/peer-exchange.ts";
-import { MemberData } from "../../../../src/protocols/redis/index.ts";
+import { createExecutor } from "../../../../src/protocols/redis/index.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 const jobs = 1_000;
@@ -22,9 +22,12 @@ async function start() {
     /** Each takes one job, and asks again until it has it. They come one after the other. */
     async work(): Promise<void> {
       const process = must(follower.process);
-      const data = new MemberData(must(follower.node), redis.rng, process.clock);
+      const data = createExecutor(must(follower.node), redis.rng, process.clock);
       const take = (): void => {
-        Promise.resolve(data.run(nobody, [commandOf("LPOP jobs")])).then(() => done++, take);
+        Promise.resolve(data.commands.run(nobody, [commandOf("LPOP jobs")])).then(
+          () => done++,
+          take,
+        );
       };
       for (let worker = 0; worker < workers; worker++) {
         process.run(take);

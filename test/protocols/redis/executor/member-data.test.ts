@@ -4,14 +4,14 @@ import { expect, it } from "vitest";
 import { nobody, system, utf8 } from "../../../../src/base/index.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
 import {
-  type Happened,
-  MemberData,
+  type Changes,
+  createExecutor,
   redisTransaction,
   type WatchedKey,
 } from "../../../../src/protocols/redis/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
-import type { SimMember } from "../../../sim/member.ts";
 import { healthyLink } from "../../../sim/devices/network.ts";
+import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
 import { type Plain, plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
@@ -39,7 +39,7 @@ it("tells what GET answers at once, unless it is no string or others must be ask
   await redis.run(leader, "SET a 1", "SET b 2 PX 1000", "RPUSH list 1");
   const atOnce = (member: SimMember, key: string): Promise<Plain | undefined> =>
     redis.on(member, async (data) => {
-      const reply = data.replyAtOnce(commandOf(`GET ${key}`));
+      const reply = data.commands.replyAtOnce(commandOf(`GET ${key}`));
       return reply === undefined ? undefined : plain(reply);
     });
   expect(await atOnce(leader, "a")).toBe("1");
@@ -51,7 +51,7 @@ it("tells what GET answers at once, unless it is no string or others must be ask
   const others = await RedisCluster.start(3);
   await others.run(others.cluster.leader, "SET a 1");
   const asked = others.on(others.cluster.follower, async (data) =>
-    data.replyAtOnce(commandOf("GET a")),
+    data.commands.replyAtOnce(commandOf("GET a")),
   );
   expect(await asked).toBe(undefined);
 });
@@ -96,8 +96,8 @@ it("refuses writes while there are too few followers", async () => {
   const redis = await RedisCluster.start(3);
   const write = (followersMin: number): Promise<Plain[]> =>
     redis.on(redis.cluster.follower, async (data) => {
-      data.followersMin = followersMin;
-      return (await data.run(nobody, ["SET a 1", "GET a"].map(commandOf))).map(plain);
+      data.options.followersMin = followersMin;
+      return (await data.commands.run(nobody, ["SET a 1", "GET a"].map(commandOf))).map(plain);
     });
   expect(await write(2)).toEqual(["OK", "1"]);
   expect(await write(3)).toEqual(["NOREPLICAS Not enough good replicas to write.", "1"]);
@@ -149,11 +149,13 @@ it("watches keys although no leader answers, since clients send EXEC all the sam
   const { leader, follower } = cluster;
   await redis.run(follower, "SET a 1", "SET b 1");
   cluster.setCut(follower, true);
-  const watched = await redis.on(follower, (data) => data.watch(nobody, 0, ["a", "b"].map(utf8)));
+  const watched = await redis.on(follower, (data) =>
+    data.transactions.watch(nobody, 0, ["a", "b"].map(utf8)),
+  );
   await redis.run(leader, "SET a 2");
   cluster.setCut(follower, false);
   const transact = (keys: readonly WatchedKey[]) =>
-    redis.on(follower, (data) => data.transact(nobody, [commandOf("SET c 1")], keys));
+    redis.on(follower, (data) => data.transactions.exec(nobody, [commandOf("SET c 1")], keys));
   expect([await transact(watched), await transact(watched.slice(1))]).toEqual([undefined, ["OK"]]);
 });
 
@@ -163,10 +165,14 @@ it("does nothing when a watched key has changed", async () => {
   const { leader } = cluster;
   await redis.run(leader, "SET a 1");
   const watch = (): Promise<readonly WatchedKey[]> =>
-    redis.on(leader, (data) => data.watch(nobody, 0, [utf8("a"), utf8("missing")]));
+    redis.on(leader, (data) => data.transactions.watch(nobody, 0, [utf8("a"), utf8("missing")]));
   const transact = (watched: readonly WatchedKey[]): Promise<Plain[] | undefined> =>
     redis.on(leader, async (data) => {
-      const done = await data.transact(nobody, ["INCR a", "GET a"].map(commandOf), watched);
+      const done = await data.transactions.exec(
+        nobody,
+        ["INCR a", "GET a"].map(commandOf),
+        watched,
+      );
       return done?.map(plain);
     });
   expect(await transact(await watch())).toEqual([2, "2"]);
@@ -195,11 +201,11 @@ it("takes a key that came and went while a transaction waited for room as change
   };
   const outcome = await redis.on(leader, async (data) => {
     const { clock } = leader.process as SimProcess;
-    const full = new MemberData(handle as never, redis.rng, clock);
+    const full = createExecutor(handle as never, redis.rng, clock);
     const watched = [{ databaseIndex: 0, key: utf8("missing"), revision: 0, spaceMark: 0 }];
-    const done = full.transact(nobody, [commandOf("SET a 1")], watched);
-    await data.run(nobody, [commandOf("SET missing 1")]);
-    await data.run(nobody, [commandOf("DEL missing")]);
+    const done = full.transactions.exec(nobody, [commandOf("SET a 1")], watched);
+    await data.commands.run(nobody, [commandOf("SET missing 1")]);
+    await data.commands.run(nobody, [commandOf("DEL missing")]);
     isFull = false;
     makeRoom();
     return { replies: await done };
@@ -233,9 +239,11 @@ it("writes nothing for a transaction that only reads", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   await redis.run(leader, "SET a 1");
-  const watched = await redis.on(leader, (data) => data.watch(nobody, 0, [utf8("a")]));
+  const watched = await redis.on(leader, (data) => data.transactions.watch(nobody, 0, [utf8("a")]));
   const read = (): Promise<readonly unknown[] | undefined> =>
-    redis.on(leader, (data) => data.transact(nobody, ["GET a", "GET b"].map(commandOf), watched));
+    redis.on(leader, (data) =>
+      data.transactions.exec(nobody, ["GET a", "GET b"].map(commandOf), watched),
+    );
   const revision = leader.node?.dataReads.revision;
   expect((await read())?.map((reply) => plain(reply as never))).toEqual(["1", null]);
   expect(leader.node?.dataReads.revision).toBe(revision);
@@ -285,7 +293,7 @@ it("counts keys that were looked up, and those that have expired", async () => {
   const { leader } = redis.cluster;
   await redis.run(leader, "SET a 1", "SET b 1 PX 50");
   const lookups = await redis.on(leader, async (data) => {
-    await data.run(nobody, ["MGET a missing", "GET a", "HGET none f"].map(commandOf));
+    await data.commands.run(nobody, ["MGET a missing", "GET a", "HGET none f"].map(commandOf));
     return data.lookups;
   });
   expect(lookups).toEqual({ hits: 2, misses: 2 });
@@ -301,15 +309,14 @@ it("tells every member of changes, messages and expired keys, in one order", asy
     const list: string[] = [];
     heard.push(list);
     await redis.on(member, (data) => {
-      data.follow(({ events, messages }: Happened) => {
+      data.changes.subscribe(({ events, messages }: Changes) => {
         list.push(...events.map(({ event }) => event));
         list.push(...messages.map(({ text }) => new TextDecoder().decode(text)));
       });
     });
   }
   await redis.run(cluster.follower, "SET a 1 PX 50");
-  const message = { channel: utf8("c"), text: utf8("hello"), isSharded: false };
-  await redis.on(cluster.follower, (data) => data.publish(nobody, message));
+  await redis.run(cluster.follower, "PUBLISH c hello");
   await cluster.run(500);
   const all = ["new", "set", "expire", "hello", "expired"];
   expect(heard).toEqual([all, all, all]);
@@ -320,15 +327,16 @@ it("sends messages that are published at the same time in one entry, in their or
   const { follower, leader } = redis.cluster;
   const entries: string[][] = [];
   await redis.on(leader, (data) => {
-    data.follow(({ messages }) => {
+    data.changes.subscribe(({ messages }) => {
       entries.push(messages.map(({ text }) => new TextDecoder().decode(text)));
     });
   });
-  const texts = Array.from({ length: 100 }, (_, at) => `text ${at}`);
-  const channel = utf8("c");
+  const texts = Array.from({ length: 100 }, (_, at) => `text${at}`);
   await redis.on(follower, (data) =>
     Promise.all(
-      texts.map((text) => data.publish(nobody, { channel, text: utf8(text), isSharded: false })),
+      texts.map((text) =>
+        Promise.resolve(data.commands.run(nobody, [commandOf(`PUBLISH c ${text}`)])),
+      ),
     ),
   );
   expect(entries).toEqual([texts]);
@@ -341,10 +349,10 @@ it("ends reads that take longer than they may, and no writes", async () => {
     let nowMs = 0;
     const { clock } = leader.process as SimProcess;
     const slow = { ...clock, monotonicMs: () => nowMs++ };
-    const data = new MemberData(leader.node as never, redis.rng, slow);
+    const data = createExecutor(leader.node as never, redis.rng, slow);
     const countOf = async (line: string, msMax?: number): Promise<number> => {
       const commands = Array.from({ length: 50 }, () => commandOf(line));
-      return (await data.run(nobody, commands, undefined, msMax)).length;
+      return (await data.commands.run(nobody, commands, undefined, msMax)).length;
     };
     return [
       await countOf("GET a"),
@@ -364,8 +372,8 @@ it("lets others in between commands that take many elements each", async () => {
   const entriesOf = async (...lines: string[]): Promise<number> => {
     let entries = 0;
     await redis.on(leader, async (data) => {
-      const stop = data.follow(() => entries++);
-      await data.run(nobody, lines.map(commandOf));
+      const stop = data.changes.subscribe(() => entries++);
+      await data.commands.run(nobody, lines.map(commandOf));
       stop();
     });
     return entries;
@@ -385,7 +393,7 @@ it("answers the first commands of a pipeline while scripts behind them still run
   const lines = ["SET b 1", `EVAL ${slow} 1 a`, `EVAL ${slow} 1 a`, `EVAL ${slow} 1 a`, "INCR b"];
   const heard: Plain[] = [];
   const replies = await redis.on(follower, (data) =>
-    data.run(nobody, lines.map(commandOf), undefined, undefined, (at, some) =>
+    data.commands.run(nobody, lines.map(commandOf), undefined, undefined, (at, some) =>
       heard.push([at, some.map(plain)]),
     ),
   );
@@ -405,12 +413,14 @@ it("lets others in between scripts that take very long, and none of the pipeline
   const heard: Plain[] = [];
   const replies = await redis.on(leader, (data) => {
     const pipeline = [slow, slow, "INCR a", slow, "INCR a"].map(commandOf);
-    const first = data.run(nobody, pipeline, undefined, undefined, (at, some) =>
+    const first = data.commands.run(nobody, pipeline, undefined, undefined, (at, some) =>
       heard.push([at, some.map(plain)]),
     );
-    const second = data.run(nobody, [commandOf("INCR a")]);
+    const second = data.commands.run(nobody, [commandOf("INCR a")]);
     // Another caller has an entry of its own.
-    const other = data.run({ user: "other", authRevision: 1 }, [commandOf("INCRBY a 100")]);
+    const other = data.commands.run({ user: "other", authRevision: 1 }, [
+      commandOf("INCRBY a 100"),
+    ]);
     return Promise.all([first, second, other]);
   });
   expect(replies.map((each) => each.map(plain))).toEqual([[1, 103, 104, 105, 106], [102], [101]]);
@@ -431,7 +441,7 @@ it("ends reads whose time is over only between transactions", async () => {
   const places = ["first", "further", "further", "first", "further"] as const;
   const commands = places.map((inTransaction) => ({ ...commandOf("GET a"), inTransaction }));
   const replies = await redis.on(redis.cluster.leader, (data) =>
-    data.run(nobody, commands, undefined, -1),
+    data.commands.run(nobody, commands, undefined, -1),
   );
   expect(replies).toHaveLength(3);
 });

@@ -27,17 +27,21 @@ it("ends after 800 MB, by itself and within a pipeline", async () => {
   const joined = commands.map(
     (each, at): DataCommand => ({ ...each, inTransaction: at === 0 ? "first" : "further" }),
   );
-  await expect(redis.on(leader, (data) => data.transact(nobody, commands, []))).rejects.toThrow(
-    /^EXECABORT .* too much work/,
+  await expect(
+    redis.on(leader, (data) => data.transactions.exec(nobody, commands, [])),
+  ).rejects.toThrow(/^EXECABORT .* too much work/);
+  const errors = errorsOf(
+    await redis.on(leader, (data) => data.commands.run(nobody, joined, undefined, 5)),
   );
-  const errors = errorsOf(await redis.on(leader, (data) => data.run(nobody, joined, undefined, 5)));
   expect([errors[97], errors[101]]).toEqual([undefined, exhausted]);
 });
 
 it("counts the steps of scripts", async () => {
   const redis = await clusterWith("SET a 1");
   const commands = times(4, "EVAL_RO repeat\nuntil(nil) 0");
-  const replies = await redis.on(redis.cluster.leader, (data) => data.run(nobody, commands));
+  const replies = await redis.on(redis.cluster.leader, (data) =>
+    data.commands.run(nobody, commands),
+  );
   expect(errorsOf(replies).indexOf(exhausted)).toBe(2);
 });
 
@@ -45,8 +49,8 @@ it("shares one budget among its long reads", async () => {
   const value = "x".repeat(100_000);
   const redis = await clusterWith(...new Array<string>(10).fill(`RPUSH l ${value}`));
   const replies = await redis.on(redis.cluster.leader, (data) => {
-    data.elementsAtOnceMax = 1;
-    return data.run(nobody, times(5_000, "LPOS l none"));
+    data.options.elementsAtOnceMax = 1;
+    return data.commands.run(nobody, times(5_000, "LPOS l none"));
   });
   expect([...new Set(errorsOf(replies))]).toEqual([undefined, tooLarge, exhausted]);
 });
@@ -55,8 +59,8 @@ it("does not take a pipeline with a refused command for one", async () => {
   const redis = await clusterWith("SETRANGE big 20000000 x");
   const refused = commandOf("SET a 1");
   const replies = await redis.on(redis.cluster.leader, (data) => {
-    data.followersMin = 1;
-    return data.run(nobody, [refused, ...times(60, "GET big"), refused], undefined, 5);
+    data.options.followersMin = 1;
+    return data.commands.run(nobody, [refused, ...times(60, "GET big"), refused], undefined, 5);
   });
   expect(errorsOf(replies).map((error) => error?.message.split(" ")[0])).toEqual([
     "NOREPLICAS",

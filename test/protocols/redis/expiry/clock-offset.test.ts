@@ -74,9 +74,9 @@ it("tells the same dates of a stream that is read in steps", async () => {
   await redis.run(leader, ...delivery);
   const read = (elementsAtOnceMax: number): Promise<Plain[]> =>
     redis.on(leader, async (data) => {
-      data.elementsAtOnceMax = elementsAtOnceMax;
+      data.options.elementsAtOnceMax = elementsAtOnceMax;
       const lines = ["DUMP k", "XINFO STREAM k FULL COUNT 0"];
-      return (await data.run(nobody, lines.map(commandOf))).map(plain);
+      return (await data.commands.run(nobody, lines.map(commandOf))).map(plain);
     });
   expect(await read(10)).toEqual(await read(100_000));
 });

@@ -17,10 +17,10 @@ async function overfullFollower() {
   const { follower } = cluster;
   const { dataQuota } = must(follower.node);
   const pairs = Array.from({ length: 2_000 }, (_, at) => `${at} ${value}`);
-  await redis.on(follower, async (door) => {
+  await redis.on(follower, async (executor) => {
     await dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
     // Each is checked against what is stored, so together they pass the limit.
-    await door.run(
+    await executor.commands.run(
       nobody,
       pairs.map((pair) => commandOf(`SET ${pair}`)),
     );
@@ -37,9 +37,9 @@ function later(member: SimMember, delayMs: number, callback: () => void): void {
 
 test("a write waits for room through a short outage", async () => {
   const { redis, follower } = await overfullFollower();
-  const replies = await redis.on(follower, (door) => {
+  const replies = await redis.on(follower, (executor) => {
     later(follower, 4_000, () => redis.cluster.setCut(follower, false));
-    return door.run(nobody, [commandOf(`SET new ${value}`)]);
+    return executor.commands.run(nobody, [commandOf(`SET new ${value}`)]);
   });
   expect(replies).toEqual(["OK"]);
 });

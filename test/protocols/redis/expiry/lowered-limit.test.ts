@@ -21,12 +21,14 @@ test.each(["leader", "follower"])("a %s takes writes while the data shrinks", as
   }
   const fullBytes = dataQuota.sizeInUseBytes;
   const maxBytes = Math.floor(fullBytes / 4);
-  const sizes = await redis.on(member, async (door) => {
+  const sizes = await redis.on(member, async (executor) => {
     await dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
     const seen: number[] = [];
     for (let at = 0; dataQuota.sizeInUseBytes >= maxBytes; at++) {
       const writes = Array.from({ length: 100 }, (_, i) => commandOf(`SET new${at}:${i} ${value}`));
-      expect(new Set((await door.run(nobody, writes)).map(plain))).toEqual(new Set(["OK"]));
+      expect(new Set((await executor.commands.run(nobody, writes)).map(plain))).toEqual(
+        new Set(["OK"]),
+      );
       seen.push(dataQuota.sizeInUseBytes);
     }
     return seen;
@@ -45,10 +47,10 @@ test("writes go on while an evicted collection is swept", async () => {
     await redis.run(leader, `HSET large ${fields.join(" ")}`);
   }
   const fullBytes = dataQuota.sizeInUseBytes;
-  const sizeBytes = await redis.on(leader, async (door) => {
+  const sizeBytes = await redis.on(leader, async (executor) => {
     const maxBytes = Math.floor(fullBytes / 10);
     await dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
-    expect(await door.run(nobody, [commandOf(`SET new ${value}`)])).toEqual(["OK"]);
+    expect(await executor.commands.run(nobody, [commandOf(`SET new ${value}`)])).toEqual(["OK"]);
     return dataQuota.sizeInUseBytes;
   });
   expect(sizeBytes).toBeGreaterThan(fullBytes / 3);
@@ -69,9 +71,9 @@ async function overfull() {
 
 test("a write waits for room though one that came with it can never fit", async () => {
   const { redis, leader, limit, tooLarge } = await overfull();
-  const replies = await redis.on(leader, async (door) => {
+  const replies = await redis.on(leader, async (executor) => {
     await limit("allkeys-lru");
-    return door.run(nobody, [`SET a ${tooLarge}`, `SET b ${value}`].map(commandOf));
+    return executor.commands.run(nobody, [`SET a ${tooLarge}`, `SET b ${value}`].map(commandOf));
   });
   expect(replies).toEqual([outOfMemory, "OK"]);
 });
@@ -84,9 +86,9 @@ test.each([
   const members = Array.from({ length: 2_000 }, (_, at) => at);
   await redis.run(leader, `SADD other ${members.join(" ")}`);
   const script = `EVAL return(redis.call("SET",KEYS[1],ARGV[1])) 1 new ${tooLarge}`;
-  const [reply] = await redis.on(leader, async (door) => {
-    await Promise.all([door.run(nobody, [commandOf(line)]), limit(policy)]);
-    return door.run(nobody, [commandOf(script)]);
+  const [reply] = await redis.on(leader, async (executor) => {
+    await Promise.all([executor.commands.run(nobody, [commandOf(line)]), limit(policy)]);
+    return executor.commands.run(nobody, [commandOf(script)]);
   });
   expect(reply).toMatchObject({ message: expect.stringMatching(/^OOM /) });
 });

@@ -22,7 +22,7 @@ function times(count: number, call: string): DataCommand {
 }
 
 function run(redis: RedisCluster, member: SimMember, command: DataCommand) {
-  return redis.on(member, (data) => data.run(nobody, [command]));
+  return redis.on(member, (data) => data.commands.run(nobody, [command]));
 }
 
 /** The largest size of the data while a follower's client sends one command after the other. */
@@ -31,7 +31,7 @@ async function peakBytes(redis: RedisCluster, rounds: number, next: (at: number)
   let bytesMax = 0;
   await redis.on(follower, async (data) => {
     for (let round = 0; round < rounds; round++) {
-      expect((await data.run(nobody, [next(round)]))[0]).not.toBeInstanceOf(Error);
+      expect((await data.commands.run(nobody, [next(round)]))[0]).not.toBeInstanceOf(Error);
       bytesMax = Math.max(bytesMax, must(follower.node).dataQuota.sizeInUseBytes);
     }
   });

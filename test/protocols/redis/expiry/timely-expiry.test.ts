@@ -65,8 +65,8 @@ describe.each([
     const many = Array.from({ length: 2_000 }, () => "a").join(" ");
     await passing(() => redis.run(cluster.leader, `SET k v PX ${lifeMs}`), lifeMs, 1.5);
     const replies = await redis.on(member, (data) => {
-      data.elementsAtOnceMax = 1;
-      return data.run(nobody, [commandOf(`MGET ${many} k`)]);
+      data.options.elementsAtOnceMax = 1;
+      return data.commands.run(nobody, [commandOf(`MGET ${many} k`)]);
     });
     expect((plain(replies) as Plain[][])[0]?.slice(-2)).toEqual(["1", null]);
   });
@@ -74,21 +74,24 @@ describe.each([
   it("answers GET at once only before the deadline", async () => {
     const { redis, cluster, member, passing } = await start();
     await passing(() => redis.run(cluster.leader, `SET k v PX ${lifeMs}`), lifeMs, 1.5);
-    const reply = await redis.on(member, (data) => [data.replyAtOnce(commandOf("GET k"))]);
+    const reply = await redis.on(member, (data) => [data.commands.replyAtOnce(commandOf("GET k"))]);
     expect(reply[0] ?? null).toBeNull();
   });
 
   it("aborts a transaction whose watched key has expired", async () => {
     const { redis, cluster, member, passing } = await start();
     for (const line of ["GET other", "INCR n"]) {
-      const watch = () => redis.on(member, (data) => data.watch(nobody, 0, [utf8("k")]));
+      const watch = () =>
+        redis.on(member, (data) => data.transactions.watch(nobody, 0, [utf8("k")]));
       let watched: Awaited<ReturnType<typeof watch>> = [];
       const set = async () => {
         await redis.run(cluster.leader, `SET k v PX ${lifeMs}`);
         watched = await watch();
       };
       await passing(set, lifeMs, 1.5);
-      const replies = redis.on(member, (data) => data.transact(nobody, [commandOf(line)], watched));
+      const replies = redis.on(member, (data) =>
+        data.transactions.exec(nobody, [commandOf(line)], watched),
+      );
       expect(await replies).toBeUndefined();
     }
   });

@@ -93,7 +93,7 @@ it("counts hits and misses of clients' reads alone, also in the log", async () =
   const redis = await RedisCluster.start(1);
   const lookupsOf = (...lines: string[]) =>
     redis.on(redis.cluster.leader, async (data) => {
-      await data.run(nobody, lines.map(commandOf));
+      await data.commands.run(nobody, lines.map(commandOf));
       return data.lookups;
     });
   expect(await lookupsOf("SET a 1", "HSET h f 1", "DEL b")).toEqual({ hits: 0, misses: 0 });

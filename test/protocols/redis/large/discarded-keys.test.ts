@@ -4,15 +4,15 @@
 import { describe, expect, it } from "vitest";
 import { nobody, release03Level } from "../../../../src/base/index.ts";
 import { BlockedClients } from "../../../../src/protocols/redis/blocking/blocked-clients.ts";
-import { MemberData } from "../../../../src/protocols/redis/index.ts";
+import { createExecutor } from "../../../../src/protocols/redis/index.ts";
 import { evict, KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { headsRange } from "../../../../src/state/keyspace/records.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
+import { waitOf } from "../blocking/waiting-cluster.ts";
+import { Replica } from "../replicas/replica.ts";
 import { CommandWorld, type Plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
-import { Replica } from "../replicas/replica.ts";
-import { waitOf } from "../blocking/waiting-cluster.ts";
 
 /** The member learns of what comes before its reservation from the log, of the rest it cannot. */
 const moments = ["with the pop", "popreserve", "popreturn"] as const;
@@ -34,10 +34,10 @@ async function play(moment: Moment, story: Story): Promise<Plain[]> {
   const { leader } = cluster;
   const follower = cluster.world.members.find((each) => each !== leader) as SimMember;
   const process = follower.process as SimProcess;
-  const data = new MemberData(follower.node as never, redis.rng, process.clock);
-  const run = data.run.bind(data);
+  const data = createExecutor(follower.node as never, redis.rng, process.clock);
+  const run = data.commands.run.bind(data.commands);
   const { promise: isOpen, resolve: open } = Promise.withResolvers<void>();
-  data.run = (caller, commands, ...rest) =>
+  data.commands.run = (caller, commands, ...rest) =>
     commands[0]?.name === (moment === "with the pop" ? "popreserve" : moment)
       ? isOpen.then(() => run(caller, commands, ...rest))
       : run(caller, commands, ...rest);
@@ -137,7 +137,7 @@ it("is not hindered by a deletion before the pop in the same entry", async () =>
   await redis.on(leader, (data) => {
     const blocked = new BlockedClients(data, (leader.process as SimProcess).clock);
     const [client, command] = [{ caller: nobody }, commandOf("BLPOP k 0")];
-    void data.run(nobody, ["DEL k", "FLUSHALL", "RPUSH k v"].map(commandOf));
+    void data.commands.run(nobody, ["DEL k", "FLUSHALL", "RPUSH k v"].map(commandOf));
     const taken = blocked.run(client, command, waitOf(command));
     blocked.lose(client);
     return taken.then(() => 1);

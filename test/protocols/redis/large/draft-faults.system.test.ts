@@ -6,7 +6,7 @@ import {
   addToDraftCommand,
   draftLifeMs,
 } from "../../../../src/protocols/redis/commands/collections/drafts.ts";
-import { MemberData } from "../../../../src/protocols/redis/index.ts";
+import { createExecutor } from "../../../../src/protocols/redis/index.ts";
 import { hasLeftovers, KeySpace, transientDatabase } from "../../../../src/state/keyspace/index.ts";
 import { memberFaults } from "../../../node/member-faults.ts";
 import type { SimMember } from "../../../sim/member.ts";
@@ -37,9 +37,9 @@ function begin(redis: RedisCluster, member: SimMember, line: string): { reply?: 
   const outcome: { reply?: Plain } = {};
   const process = must(member.process);
   process.run(() => {
-    const data = new MemberData(must(member.node), redis.rng, process.clock);
-    data.elementsAtOnceMax = 1_000;
-    Promise.resolve(data.run(nobody, [commandOf(line)])).then(
+    const data = createExecutor(must(member.node), redis.rng, process.clock);
+    data.options.elementsAtOnceMax = 1_000;
+    Promise.resolve(data.commands.run(nobody, [commandOf(line)])).then(
       ([reply]) => (outcome.reply = plain(reply ?? null)),
       () => (outcome.reply = "unknown"),
     );

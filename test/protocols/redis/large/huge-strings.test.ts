@@ -129,8 +129,8 @@ it.each([
   await redis.run(leader, `SETBIT zeros ${lastBit} 1`);
   const inSteps = vi.spyOn((leader.node as QuorateNode).dataReads, "readInChunks");
   const replies = await redis.on(leader, (data) => {
-    data.elementsAtOnceMax = 100;
-    return data.run(nobody, [commandOf(line)]);
+    data.options.elementsAtOnceMax = 100;
+    return data.commands.run(nobody, [commandOf(line)]);
   });
   expect(replies).toEqual([expected]);
   expect(inSteps).toHaveBeenCalledOnce();

@@ -6,7 +6,7 @@ import {
   addToDraftCommand,
   targetChanged,
 } from "../../../../src/protocols/redis/commands/collections/drafts.ts";
-import { partsOf } from "../../../../src/protocols/redis/executor/result-rows.ts";
+import { partsOf } from "../../../../src/protocols/redis/executor/chunked/result-rows.ts";
 import {
   startTestCluster,
   type TestCluster,

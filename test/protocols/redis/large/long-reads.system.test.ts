@@ -6,7 +6,7 @@ import type { QuorateNode } from "../../../../src/node/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { writtenInSteps } from "../../../../src/protocols/redis/commands/long-reads.ts";
 import { GroupPages } from "../../../../src/protocols/redis/commands/streams/group-pages.ts";
-import type { MemberData } from "../../../../src/protocols/redis/index.ts";
+import type { Executor } from "../../../../src/protocols/redis/index.ts";
 import { ReplyWriter } from "../../../../src/protocols/redis/resp/reply-writer.ts";
 import {
   DoubleReply,
@@ -36,7 +36,7 @@ async function filled(...lines: readonly string[]): Promise<RedisCluster> {
 
 async function runEach(redis: RedisCluster, lines: readonly string[]): Promise<void> {
   await redis.on(redis.cluster.leader, (data) =>
-    Promise.all(lines.map(async (line) => data.run(nobody, [commandOf(line)]))),
+    Promise.all(lines.map(async (line) => data.commands.run(nobody, [commandOf(line)]))),
   );
 }
 
@@ -50,9 +50,9 @@ function encoded(reply: Reply): string[] {
   });
 }
 
-async function ask(data: MemberData, line: string, elementsAtOnceMax: number): Promise<Reply> {
-  data.elementsAtOnceMax = elementsAtOnceMax;
-  return (await data.run(nobody, [commandOf(line)]))[0] as Reply;
+async function ask(data: Executor, line: string, elementsAtOnceMax: number): Promise<Reply> {
+  data.options.elementsAtOnceMax = elementsAtOnceMax;
+  return (await data.commands.run(nobody, [commandOf(line)]))[0] as Reply;
 }
 
 /** Calls `meanwhile` when the next long read has begun, whose steps wait for its end. */
@@ -81,7 +81,7 @@ it.each(named)("answers %s as in one step at its beginning", async (_, line) => 
   const { leader } = redis.cluster;
   const atOnce = await redis.on(leader, (data) => ask(data, line, 1e9));
   const inSteps = await redis.on(leader, (data) => {
-    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    interrupt(redis, async () => data.commands.run(nobody, changes.map(commandOf)));
     return ask(data, line, 100);
   });
   expect(encoded(inSteps)).toEqual(encoded(atOnce));
@@ -99,7 +99,7 @@ it.each([
 ])("lists in steps what is pending: %s", async (options, count) => {
   const redis = await filled("stream");
   const { leader } = redis.cluster;
-  const list = async (data: MemberData, atOnce: number): Promise<unknown[]> => {
+  const list = async (data: Executor, atOnce: number): Promise<unknown[]> => {
     const reply = await ask(data, `XPENDING stream group ${options}`, atOnce);
     const rows = plain(reply) as [string, string, number, number][];
     // Time passes between the two.
@@ -108,7 +108,7 @@ it.each([
   };
   const atOnce = await redis.on(leader, (data) => list(data, 1e9));
   const inSteps = await redis.on(leader, (data) => {
-    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    interrupt(redis, async () => data.commands.run(nobody, changes.map(commandOf)));
     return list(data, 100);
   });
   expect(inSteps).toEqual(atOnce);
@@ -119,14 +119,14 @@ it.each([
 it("lists consumers in steps", async () => {
   const redis = await filled("crowded");
   const { leader } = redis.cluster;
-  const list = async (data: MemberData, atOnce: number): Promise<string[]> =>
+  const list = async (data: Executor, atOnce: number): Promise<string[]> =>
     encoded(await ask(data, "XINFO CONSUMERS crowded group", atOnce)).map((text) =>
       // Time passes between the two.
       text.replace(/(idle|inactive)\r\n:\d+/g, "$1"),
     );
   const atOnce = await redis.on(leader, (data) => list(data, 1e9));
   const inSteps = await redis.on(leader, (data) => {
-    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    interrupt(redis, async () => data.commands.run(nobody, changes.map(commandOf)));
     return list(data, 100);
   });
   expect(inSteps).toEqual(atOnce);
@@ -271,14 +271,14 @@ it("reads all commands of a transaction at one moment, and counts each key once"
   const redis = await filled();
   const { leader } = redis.cluster;
   const commands = ["LLEN list", "SMEMBERS set", reads[1] as string, "GET key0"].map(commandOf);
-  const transact = async (data: MemberData): Promise<unknown> => {
-    const replies = await data.transact(nobody, commands, []);
+  const transact = async (data: Executor): Promise<unknown> => {
+    const replies = await data.transactions.exec(nobody, commands, []);
     return { replies: replies?.map(plain), lookups: data.lookups };
   };
   const atOnce = await redis.on(leader, transact);
   const inSteps = await redis.on(leader, (data) => {
-    data.elementsAtOnceMax = 100;
-    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    data.options.elementsAtOnceMax = 100;
+    interrupt(redis, async () => data.commands.run(nobody, changes.map(commandOf)));
     return transact(data);
   });
   expect(inSteps).toEqual(atOnce);
@@ -288,9 +288,9 @@ it("reads all commands of a transaction at one moment, and counts each key once"
 it("leaves the rest of a pipeline for later, so that one long reply is made at a time", async () => {
   const redis = await filled();
   const replies = await redis.on(redis.cluster.leader, (data) => {
-    data.elementsAtOnceMax = 100;
+    data.options.elementsAtOnceMax = 100;
     const commands = ["GET key1", "KEYS key99?", "SMEMBERS set"].map(commandOf);
-    return data.run(nobody, commands, undefined, 10);
+    return data.commands.run(nobody, commands, undefined, 10);
   });
   const [value, found, ...rest] = replies.map(plain);
   const keys = numbers.slice(990).map((at) => `key${at}`);
@@ -306,7 +306,7 @@ it("searches in steps for the random key that has not expired with all others", 
     expect(waitedMs).toBeLessThan(2_000);
   }
   const key = await redis.on(leader, (data) => {
-    interrupt(redis, async () => data.run(nobody, [commandOf("DEL lasting")]));
+    interrupt(redis, async () => data.commands.run(nobody, [commandOf("DEL lasting")]));
     return ask(data, "RANDOMKEY", 100);
   });
   expect([plain(key), ...(await redis.run(leader, "EXISTS lasting"))]).toEqual(["lasting", 0]);

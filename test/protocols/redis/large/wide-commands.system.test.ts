@@ -48,15 +48,15 @@ it("takes a transaction of very many commands while there is no room", async () 
   const { leader } = redis.cluster;
   await redis.on(leader, () => leader.node?.dataQuota.changeSettings(nobody, { maxBytes: 1 }));
   const queued = [...new Array(count).fill(commandOf("GET k")), commandOf("SET k v")];
-  await expect(redis.on(leader, (data) => data.transact(nobody, queued, []))).rejects.toThrow(
-    /OOM/,
-  );
+  await expect(
+    redis.on(leader, (data) => data.transactions.exec(nobody, queued, [])),
+  ).rejects.toThrow(/OOM/);
 });
 
 it("lets a client leave the lines of very many keys", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   const place = { databaseIndex: 0, key: utf8("k"), purpose: "list", ticket: 1 };
-  await redis.on(leader, (data) => data.leave(new Array(count).fill(place)));
+  await redis.on(leader, (data) => data.waitQueues.leave(new Array(count).fill(place)));
   expect(await redis.run(leader, "INCR n")).toEqual([1]);
 });

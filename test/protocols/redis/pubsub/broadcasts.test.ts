@@ -1,7 +1,7 @@
 // CLIENT TRACKING ON BCAST: who hears which keys and when, and what many such clients cost.
 
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { Session } from "../../../../src/protocols/redis/connection/session.ts";
+import { ClientAccess } from "../../../../src/protocols/redis/acl/client-access.ts";
 import { type EmbeddedNode, startNode } from "../../../../src/server/start-node.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
@@ -71,7 +71,7 @@ test("beyond the changes that may wait, all keys are invalid before each reply",
 test("many clients share the work for each key", async () => {
   const clients = await Promise.all(Array.from({ length: 20 }, () => connect(tracking)));
   const writer = await connect("PING");
-  const checks = vi.spyOn(Session.prototype, "mayRead");
+  const checks = vi.spyOn(ClientAccess.prototype, "mayRead");
   await writer(mset(100));
   for (const send of clients) {
     expect((await send()).split(",")).toHaveLength(100);

@@ -1,27 +1,30 @@
 import { expect, it, vi } from "vitest";
+import { StateBudget } from "../../../../src/admission/index.ts";
 import { utf8 } from "../../../../src/base/index.ts";
 import { realClock } from "../../../../src/node/index.ts";
-import type { DataAccess, Happened } from "../../../../src/protocols/redis/executor/data-access.ts";
+import type { Changes } from "../../../../src/protocols/redis/executor/contract.ts";
 import { waitingBytesMax } from "../../../../src/protocols/redis/pubsub/delivery-queue.ts";
-import { Subscriptions } from "../../../../src/protocols/redis/pubsub/subscriptions.ts";
-import type { Session } from "../../../../src/protocols/redis/connection/session.ts";
-import { StateBudget } from "../../../../src/admission/index.ts";
+import {
+  type Subscriber,
+  Subscriptions,
+} from "../../../../src/protocols/redis/pubsub/subscriptions.ts";
+import { ManualLoop } from "../../../support/manual-loop.ts";
 import { memberId } from "../../etcd/fake-node.ts";
 import { noDataOf } from "../../etcd/no-data.ts";
-import { ManualLoop } from "../../../support/manual-loop.ts";
 
 it("looks at no pattern for a write unless it is one for changes of keys", () => {
   const compared = vi.spyOn(Object.getPrototypeOf(Uint8Array.prototype), "every");
-  let tell: (happened: Happened) => void = () => undefined;
+  let tell: (changes: Changes) => void = () => undefined;
   const data = {
-    follow(listener: typeof tell) {
+    subscribe(listener: typeof tell) {
       tell = listener;
       return () => undefined;
     },
-  } as Partial<DataAccess> as DataAccess;
+  };
   const subscriptions = new Subscriptions(
     data,
-    { handle: noDataOf(memberId), state: new StateBudget() },
+    noDataOf(memberId),
+    new StateBudget(),
     { eventClasses: undefined },
     realClock,
   );
@@ -31,12 +34,12 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
     patterns: new Set(),
     shardChannels: new Set(),
     link: { protocolVersion: 2, send },
-  } as unknown as Session;
+  } as unknown as Subscriber;
   for (let at = 0; at < 1000; at++) {
     subscriptions.add(session, "patterns", utf8(`news:${at}:*`));
   }
   const event = { eventClass: "$", event: "set", databaseIndex: 0, key: utf8("key") } as const;
-  const change = { events: [event], messages: [] } as unknown as Happened;
+  const change = { events: [event], messages: [] } as unknown as Changes;
 
   compared.mockClear();
   tell(change);
@@ -59,8 +62,8 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
 /** With one subscriber of `news`, for whom each message takes a millisecond to be found. */
 function slowDeliveries() {
   const loop = new ManualLoop();
-  let tell: (happened: Happened) => void = () => undefined;
-  const follow = (listener: typeof tell) => {
+  let tell: (changes: Changes) => void = () => undefined;
+  const subscribe = (listener: typeof tell) => {
     tell = listener;
     return () => undefined;
   };
@@ -70,8 +73,9 @@ function slowDeliveries() {
     after: () => ({ cancel: () => undefined }),
   };
   const subscriptions = new Subscriptions(
-    { follow } as Partial<DataAccess> as DataAccess,
-    { handle: noDataOf(memberId), state: new StateBudget() },
+    { subscribe },
+    noDataOf(memberId),
+    new StateBudget(),
     { eventClasses: undefined },
     clock,
   );
@@ -79,7 +83,7 @@ function slowDeliveries() {
   const send = (bytes: Uint8Array) =>
     heard.push(Number(/#(\d+)/.exec(Buffer.from(bytes).toString("latin1", 0, 60))?.[1]));
   const session = { channels: new Set(), link: { protocolVersion: 2, send } };
-  subscriptions.add(session as unknown as Session, "channels", utf8("news"));
+  subscriptions.add(session as unknown as Subscriber, "channels", utf8("news"));
   let published = 0;
   const publish = (count: number, sizeBytes = 0): void => {
     const messages = Array.from({ length: count }, () => ({

@@ -140,8 +140,10 @@ it("gives the same bytes of a large collection to who only reads", async () => {
   await redis.run(leader, `HSET hash ${pairs}`, `HSET expiring ${pairs}`);
   await redis.run(leader, "HPEXPIREAT expiring 99999999999999 FIELDS 1 0");
   const dumps = ["list", "set", "zset", "hash", "expiring"].map((key) => commandOf(`DUMP ${key}`));
-  const read = await redis.on(leader, (data) => data.run(nobody, dumps));
-  const logged = await redis.on(leader, (data) => data.run(nobody, [...dumps, commandOf("DEL k")]));
+  const read = await redis.on(leader, (data) => data.commands.run(nobody, dumps));
+  const logged = await redis.on(leader, (data) =>
+    data.commands.run(nobody, [...dumps, commandOf("DEL k")]),
+  );
   expect(read.every((reply) => reply instanceof Uint8Array && reply.length > 30_000)).toBe(true);
   const hex = (reply: unknown): string => bytesToHex(reply as Uint8Array);
   expect(read.map(hex)).toEqual(logged.slice(0, -1).map(hex));

@@ -21,7 +21,9 @@ async function open(lines: readonly string[]) {
   const { leader } = redis.cluster;
   const run = (each: readonly string[]) =>
     redis.on(leader, (data) =>
-      Promise.all(each.map(async (line) => (await data.run(nobody, [commandOf(line)]))[0])),
+      Promise.all(
+        each.map(async (line) => (await data.commands.run(nobody, [commandOf(line)]))[0]),
+      ),
     );
   await run(lines);
   const exports = new Exports(
@@ -73,7 +75,7 @@ it("writes every value as it was at the beginning, in pieces of bounded size", a
     ...numbers.slice(0, 12).map((at) => `RPUSH heavy ${String(at).repeat(250_000)}`),
   ]);
   for (const load of loads) {
-    await redis.on(redis.cluster.leader, (data) => data.run(nobody, [load]));
+    await redis.on(redis.cluster.leader, (data) => data.commands.run(nobody, [load]));
   }
   const [names] = (await redis.run(redis.cluster.leader, "KEYS *")) as [string[]];
   const dumps = await run(names.map((name) => `DUMP ${name}`));

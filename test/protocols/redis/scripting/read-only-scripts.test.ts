@@ -21,7 +21,7 @@ it("is known to all members once it has run", async () => {
   for (const [at, member] of members.entries()) {
     const text = `#!lua flags=no-writes\nreturn ${at}`;
     const flagged = { ...commandOf("EVAL"), args: [text, "0"].map(utf8) };
-    await redis.on(member, (data) => data.run(nobody, [flagged]));
+    await redis.on(member, (data) => data.commands.run(nobody, [flagged]));
     const [byText, byHash] = textThenHash(at);
     await redis.run(member, byText);
     for (const other of members) {
@@ -36,7 +36,9 @@ it("is known to the next command of a pipeline or transaction", async () => {
   expect(await redis.run(leader, ...textThenHash(1))).toEqual([1, 1]);
   expect(await redis.run(leader, "DEL none", ...textThenHash(2))).toEqual([0, 2, 2]);
   const commands = textThenHash(3).map(commandOf);
-  expect(await redis.on(leader, (data) => data.transact(nobody, commands, []))).toEqual([3, 3]);
+  expect(await redis.on(leader, (data) => data.transactions.exec(nobody, commands, []))).toEqual([
+    3, 3,
+  ]);
 });
 
 it("costs one write, and none if it does not compile", async () => {

@@ -41,7 +41,7 @@ it("stores a time in milliseconds on all members of a new cluster", async () => 
   const { leader, follower } = redis.cluster;
   const script = "return redis.call('SET', 'at', string.format('%d', ARGV[1]))";
   await redis.on(leader, (data) =>
-    data.run(nobody, [commandOf("eval", script, "0", "1700000000000")]),
+    data.commands.run(nobody, [commandOf("eval", script, "0", "1700000000000")]),
   );
   expect(await redis.run(follower, "GET at")).toEqual(["1700000000000"]);
 });

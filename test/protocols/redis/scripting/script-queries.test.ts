@@ -131,19 +131,19 @@ async function run(channelCount: number, ...scripts: string[]) {
     Number(Number(Buffer.from(name).toString()) <= channelCount);
   let entries = 0;
   const replies: Plain[] = await redis.on(leader, async (data) => {
-    data.useSubscribers({
+    data.scriptQueries.subscribers = {
       ...noSubscribers,
       names: () => numbers(channelCount).map((number) => utf8(String(number))),
       allCount: (_, name) => countOf(name),
       allNameCount: (kind) => (kind === "channels" ? channelCount : 0),
       allReceivers: ({ channel }) => countOf(channel),
-    });
+    };
     using execute = vi.spyOn(
       (leader.node as NonNullable<typeof leader.node>).operations,
       "execute",
     );
     const commands = scripts.map((text) => commandOf(`EVAL ${text.replaceAll(" ", "\t")} 0 1 x`));
-    const all = await data.run(nobody, commands);
+    const all = await data.commands.run(nobody, commands);
     entries = execute.mock.calls.length;
     return all.map(plain);
   });

@@ -3,7 +3,7 @@
 import { expect, it, vi } from "vitest";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
-import { scriptReceivers } from "../../../../src/protocols/redis/pubsub/script-receivers.ts";
+import { scriptReceivers } from "../../../../src/protocols/redis/executor/script-receivers.ts";
 import { noSubscribers } from "../../../../src/protocols/redis/executor/query-answers.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
@@ -17,9 +17,9 @@ it("is not sent until all members know the counts, since they must agree", async
   const script = commandOf("EVAL return(redis.call('publish',ARGV[1],'x')) 0 news");
   using execute = vi.spyOn((redis.cluster.leader.node as NodeHandle).operations, "execute");
   const answers = await redis.on(redis.cluster.leader, async (data) => {
-    data.useSubscribers({ ...noSubscribers, ...listeners(0) });
+    data.scriptQueries.subscribers = { ...noSubscribers, ...listeners(0) };
     // The first write raises the feature level, and then asks.
-    return [await data.run(nobody, [script]), await data.run(nobody, [script])];
+    return [await data.commands.run(nobody, [script]), await data.commands.run(nobody, [script])];
   });
   expect(answers).toEqual([[3], [3]]);
   expect(execute.mock.calls[0]?.[1]).toMatchObject({ receivers: [], countedWords: 0 });

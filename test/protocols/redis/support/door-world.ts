@@ -136,8 +136,8 @@ export class DoorWorld implements AsyncDisposable {
     const registry = new MetricsRegistry();
     const connections = { max: clientPortLimits.connectionsMax, refused: () => 0 };
     const parts = {
-      data,
-      requests,
+      executor: data,
+      admission: requests,
       clock: realClock,
       registry,
       connections,

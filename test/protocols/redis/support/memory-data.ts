@@ -4,26 +4,32 @@
 import { setImmediate } from "node:timers/promises";
 import type { Caller } from "../../../../src/base/index.ts";
 import { realClock } from "../../../../src/node/real-clock.ts";
+import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
 import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
 import type {
   KeyEvent,
   PlacedMessage,
 } from "../../../../src/protocols/redis/commands/execution.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
+import { usageOf } from "../../../../src/protocols/redis/commands/keys/memory-usage.ts";
 import { isWrite } from "../../../../src/protocols/redis/commands/rights.ts";
+import { Pause } from "../../../../src/protocols/redis/executor/pause.ts";
 import type {
-  DataAccess,
+  ChangeFeed,
+  Changes,
+  CommandRunner,
   DataCommand,
-  Happened,
+  Executor,
+  KeyspaceInfo,
   Lookups,
   Message,
   OnExecuted,
-  Place,
+  TransactionRunner,
+  WaitPosition,
+  WaitQueueLog,
   WatchedKey,
-} from "../../../../src/protocols/redis/executor/data-access.ts";
-import { usageOf } from "../../../../src/protocols/redis/commands/keys/memory-usage.ts";
-import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
-import { Pause } from "../../../../src/protocols/redis/connection/pause.ts";
+} from "../../../../src/protocols/redis/executor/contract.ts";
+import { noSubscribers } from "../../../../src/protocols/redis/executor/query-answers.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import {
   type ExpiringKeys,
@@ -34,17 +40,26 @@ import {
 import type { RedisPlace, RedisTransaction } from "../../../../src/wire/index.ts";
 import { CommandWorld } from "./command-world.ts";
 
-export class MemoryData implements DataAccess {
+export class MemoryData
+  implements Executor, CommandRunner, TransactionRunner, ChangeFeed, KeyspaceInfo, WaitQueueLog
+{
+  readonly commands: CommandRunner = this;
+  readonly transactions: TransactionRunner = this;
+  readonly changes: ChangeFeed = this;
+  readonly keyspace: KeyspaceInfo = this;
+  readonly waitQueues: WaitQueueLog = this;
+  readonly scriptQueries = { subscribers: noSubscribers };
   readonly lookups: Lookups = { hits: 0, misses: 0 };
   readonly world = new CommandWorld();
   readonly memberStart = "1.1";
-  followersMin = 0;
+  /** The world has those about streams. */
+  readonly options = Object.assign(this.world, { followersMin: 0, elementsAtOnceMax: 0 });
   readonly pause = new Pause(realClock, async ({ name, args }) => [
     this.world.execute(0, name, args),
   ]);
   /** How many commands were executed together, time after time. */
   readonly batches: number[] = [];
-  readonly #listeners = new Set<(happened: Happened) => void>();
+  readonly #listeners = new Set<(changes: Changes) => void>();
   /** By database and key, the last change. */
   readonly #changes = new Map<string, number>();
   #changeCount = 0;
@@ -54,22 +69,6 @@ export class MemoryData implements DataAccess {
 
   /** Whether each read takes the whole time that it is given. */
   hasSlowReads = false;
-
-  get streamNodeEntries(): number {
-    return this.world.streamNodeEntries;
-  }
-
-  set streamNodeEntries(count: number) {
-    this.world.streamNodeEntries = count;
-  }
-
-  get streamNodeBytes(): number {
-    return this.world.streamNodeBytes;
-  }
-
-  set streamNodeBytes(sizeBytes: number) {
-    this.world.streamNodeBytes = sizeBytes;
-  }
 
   replyAtOnce({ databaseIndex, name, args: [key] }: DataCommand): Reply | undefined {
     if (!this.readsAtOnce || name !== "get") {
@@ -94,7 +93,7 @@ export class MemoryData implements DataAccess {
     return this.#execute(isShort ? batch.slice(0, 1) : batch, onExecuted);
   }
 
-  async transact(
+  async exec(
     _caller: Caller,
     batch: readonly DataCommand[],
     watched: readonly WatchedKey[],
@@ -130,17 +129,12 @@ export class MemoryData implements DataAccess {
     return expiringKeys(new KeySpace(this.world.store), this.world.nowMs);
   }
 
-  async publish(_caller: Caller, message: Message): Promise<void> {
-    await setImmediate();
-    this.#tell({ events: [], messages: [message] });
-  }
-
-  leave(places: readonly Place[]): void {
+  leave(places: readonly WaitPosition[]): void {
     const left = places.map((place) => ({ ...place, member: this.memberStart }));
     this.#tellLines({ left });
   }
 
-  pass(place: RedisPlace): void {
+  skip(place: RedisPlace): void {
     this.#tellLines({ passed: [place] });
   }
 
@@ -150,7 +144,7 @@ export class MemoryData implements DataAccess {
     });
   }
 
-  follow(listener: (happened: Happened) => void): () => void {
+  subscribe(listener: (changes: Changes) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -164,7 +158,7 @@ export class MemoryData implements DataAccess {
     const events: KeyEvent[] = [];
     const eventEnds: number[] = [];
     let lines: LineNews | undefined;
-    const called: Happened["called"][] = [];
+    const called: Changes["called"][] = [];
     const replies = batch.map((command, at) => {
       const { databaseIndex, name, args, ticket } = command;
       this.world.events = [];
@@ -190,9 +184,9 @@ export class MemoryData implements DataAccess {
     for (const { databaseIndex, key } of events) {
       this.#changes.set(nameOf(databaseIndex, key), ++this.#changeCount);
     }
-    const happened = { events, messages, eventEnds, lines };
-    this.#tell(happened);
-    batch.forEach((_, at) => onExecuted?.(at, happened, at, called[at]));
+    const changes = { events, messages, eventEnds, lines };
+    this.#tell(changes);
+    batch.forEach((_, at) => onExecuted?.(at, changes, at, called[at]));
     return replies;
   }
 
@@ -200,9 +194,9 @@ export class MemoryData implements DataAccess {
     return this.#changes.get(nameOf(databaseIndex, key)) ?? 0;
   }
 
-  #tell(happened: Happened): void {
+  #tell(changes: Changes): void {
     for (const listener of this.#listeners) {
-      listener(happened);
+      listener(changes);
     }
   }
 }

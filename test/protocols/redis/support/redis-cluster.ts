@@ -2,7 +2,7 @@
 
 import { nobody, SeededRng, utf8 } from "../../../../src/base/index.ts";
 import type { DataCommand } from "../../../../src/protocols/redis/index.ts";
-import { MemberData } from "../../../../src/protocols/redis/index.ts";
+import { createExecutor, type Executor } from "../../../../src/protocols/redis/index.ts";
 import { VirtualCluster } from "../../../node/virtual-cluster.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimOptions } from "../../../sim/options.ts";
@@ -35,12 +35,12 @@ export class RedisCluster {
   }
 
   /** What `work` gives within some simulated time. */
-  async on<T>(member: SimMember, work: (data: MemberData) => T | Promise<T>): Promise<T> {
+  async on<T>(member: SimMember, work: (data: Executor) => T | Promise<T>): Promise<T> {
     let answer: { readonly value: T } | undefined;
     let failure: unknown;
     const process = member.process as SimProcess;
     process.run(() => {
-      const data = new MemberData(member.node as never, this.rng, process.clock);
+      const data = createExecutor(member.node as never, this.rng, process.clock);
       Promise.resolve(work(data)).then(
         (value) => {
           answer = { value };
@@ -63,7 +63,9 @@ export class RedisCluster {
   }
 
   async run(member: SimMember, ...lines: string[]): Promise<Plain[]> {
-    const replies = await this.on(member, (data) => data.run(nobody, lines.map(commandOf)));
+    const replies = await this.on(member, (data) =>
+      data.commands.run(nobody, lines.map(commandOf)),
+    );
     return replies.map(plain);
   }
 }

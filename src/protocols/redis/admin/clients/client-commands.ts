@@ -2,14 +2,15 @@
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import { optionOf, syntaxError } from "../../commands/arguments/arguments.ts";
+import type { Answer } from "../../resp/answer.ts";
 import { ErrorReply, VerbatimReply } from "../../resp/reply.ts";
+import type { Session } from "../../session/session.ts";
+import { container, type Subcommand } from "../command.ts";
 import { describeClient } from "./client-list.ts";
-import { parseClientName } from "../../connection/client-name.ts";
-import { type Answer, container, type Subcommand } from "../command.ts";
+import { parseClientName } from "./client-name.ts";
 import { killClients, listClients, unblockClient } from "./other-clients.ts";
 import { pauseClients, unpauseClients } from "./pause-commands.ts";
-import type { Session } from "../../connection/session.ts";
-import { trackingSubcommands } from "../../tracking/tracking-commands.ts";
+import { trackingSubcommands } from "./tracking-commands.ts";
 
 function setReplies(session: Session, [mode]: readonly Uint8Array[]): Answer {
   switch (optionOf(mode)) {
@@ -83,7 +84,8 @@ const subcommands: readonly Subcommand[] = [
     name: "info",
     arity: 2,
     doc: "Return information about the current connection.",
-    execute: (session) => new VerbatimReply(`${describeClient(session)}\n`),
+    execute: (session, _args, services) =>
+      new VerbatimReply(`${describeClient(session, services)}\n`),
   },
   {
     name: "list",

@@ -3,8 +3,9 @@
 import { fromUtf8 } from "../../../../base/index.ts";
 import { optionOf } from "../../commands/arguments/arguments.ts";
 import { ErrorReply } from "../../resp/reply.ts";
-import { idsPerPrefix } from "../../connection/client-ids.ts";
-import type { Session } from "../../connection/session.ts";
+import { idsPerPrefix } from "../../session/clients.ts";
+import type { Session } from "../../session/session.ts";
+import type { Services } from "../services.ts";
 
 const types = ["NORMAL", "MASTER", "REPLICA", "SLAVE", "PUBSUB"] as const;
 
@@ -24,11 +25,13 @@ export function isOfType(session: Session, type: ClientType): boolean {
   return type === (session.isSubscriber ? "PUBSUB" : "NORMAL");
 }
 
-function flagsOf(session: Session): string {
+type Parts = Pick<Services, "blocked" | "monitors">;
+
+function flagsOf(session: Session, { blocked, monitors }: Parts): string {
   const flags = [
-    session.member.monitors.has(session) ? "O" : "",
+    monitors.has(session) ? "O" : "",
     session.isSubscriber ? "P" : "",
-    session.member.blocked.has(session) ? "b" : "",
+    blocked.has(session) ? "b" : "",
     session.transaction === undefined ? "" : "x",
     session.tracked === undefined ? "" : "t",
     session.tracked?.isRedirectBroken === true ? "R" : "",
@@ -39,7 +42,7 @@ function flagsOf(session: Session): string {
   return flags === "" ? "N" : flags;
 }
 
-export function describeClient(session: Session): string {
+export function describeClient(session: Session, parts: Parts): string {
   const { link, transaction } = session;
   const nowMs = performance.now();
   const secondsSince = (ms: number): number => Math.floor((nowMs - ms) / 1_000);
@@ -51,7 +54,7 @@ export function describeClient(session: Session): string {
     ["name", session.name],
     ["age", secondsSince(session.sinceMs)],
     ["idle", secondsSince(session.lastMs)],
-    ["flags", flagsOf(session)],
+    ["flags", flagsOf(session, parts)],
     ["db", session.databaseIndex],
     ["sub", session.channels.size],
     ["psub", session.patterns.size],
@@ -70,7 +73,7 @@ export function describeClient(session: Session): string {
     ["tot-mem", link.unsentBytes],
     ["events", "r"],
     ["cmd", session.lastCommand === "" ? "NULL" : session.lastCommand],
-    ["user", session.user],
+    ["user", session.access.user],
     ["redir", session.tracked?.options.redirect ?? -1],
     ["resp", link.protocolVersion],
     ["lib-name", session.libraryName],

@@ -1,6 +1,9 @@
 // Commands about the connection itself: who the client is and how it speaks.
 
 import { fromUtf8Exactly, QuorateError, utf8 } from "../../../../base/index.ts";
+import { databasesMax } from "../../../../state/keyspace/index.ts";
+import { passwordHashOf } from "../../acl/acl-modifiers.ts";
+import { defaultUser } from "../../acl/client-access.ts";
 import {
   integerOf,
   notAnInteger,
@@ -8,49 +11,59 @@ import {
   parseCount,
   syntaxError,
 } from "../../commands/arguments/arguments.ts";
+import { parseClientName } from "./client-name.ts";
+import type { Session } from "../../session/session.ts";
 import { wrongPassword } from "../../errors.ts";
+import type { Answer } from "../../resp/answer.ts";
 import { ErrorReply, mapReplyOf } from "../../resp/reply.ts";
-import { databasesMax } from "../../../../state/keyspace/index.ts";
-import { passwordHashOf } from "../../acl/acl-modifiers.ts";
-import type { Answer, SessionCommand } from "../command.ts";
-import { endExport } from "../../export/export-command.ts";
-import { parseClientName } from "../../connection/client-name.ts";
-import { defaultUser, type Session } from "../../connection/session.ts";
-import { redisVersion } from "../version.ts";
+import type { SessionCommand } from "../command.ts";
+import type { Services } from "../services.ts";
+import { redisVersion } from "../../version.ts";
 
 const noPassword =
   "ERR AUTH <password> called without any password configured for the default user. " +
   "Are you sure your configuration is correct?";
 
+type Parts = Pick<Services, "admission" | "clients">;
+
 /** Rejects with ErrorReply. */
-async function logIn(session: Session, name: string, password: Uint8Array): Promise<void> {
-  const { handle, logins } = session.member.requests;
+async function logIn(
+  session: Session,
+  name: string,
+  password: Uint8Array,
+  { admission, clients }: Parts,
+): Promise<void> {
+  const { handle, logins } = admission;
   if (!handle.auth.enabled && name === defaultUser) {
     // As Redis where the default user has no password: any one is right.
-    session.logIn(undefined);
+    session.access.logIn(undefined);
     return;
   }
   try {
     const { address } = session.link;
-    const isWanted = () => session.member.sessions.has(session.id);
+    const isWanted = () => clients.get(session.id) !== undefined;
     const attempt = { name, password: fromUtf8Exactly(password), address, isWanted };
-    session.logIn(await logins.logInToRedis(attempt, passwordHashOf(password)));
+    session.access.logIn(await logins.logInToRedis(attempt, passwordHashOf(password)));
   } catch (error) {
     const code = error instanceof QuorateError ? error.code : undefined;
     throw code === "userEmpty" || code === "authNotEnabled" ? new ErrorReply(wrongPassword) : error;
   }
 }
 
-function authenticate(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
+function authenticate(
+  session: Session,
+  args: readonly Uint8Array[],
+  parts: Parts,
+): Promise<Answer> {
   const [first = new Uint8Array(0), second] = args;
   if (args.length > 2) {
     throw new ErrorReply(syntaxError);
   }
-  if (second === undefined && !session.member.requests.handle.auth.enabled) {
+  if (second === undefined && !parts.admission.handle.auth.enabled) {
     throw new ErrorReply(noPassword);
   }
   const name = second === undefined ? defaultUser : fromUtf8Exactly(first);
-  return logIn(session, name, second ?? first).then(() => "OK");
+  return logIn(session, name, second ?? first, parts).then(() => "OK");
 }
 
 interface Greeting {
@@ -88,12 +101,12 @@ function parseGreeting([version, ...options]: readonly Uint8Array[]): Greeting {
   return greeting;
 }
 
-async function greet(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
+async function greet(session: Session, args: readonly Uint8Array[], parts: Parts): Promise<Answer> {
   const { version, login, clientName } = parseGreeting(args);
   if (login !== undefined) {
-    await logIn(session, ...login);
+    await logIn(session, ...login, parts);
   }
-  if (!session.isLoggedIn) {
+  if (!session.access.isLoggedIn) {
     throw new ErrorReply(
       "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO " +
         "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the " +
@@ -168,9 +181,8 @@ export const connectionCommands: readonly SessionCommand[] = [
     arity: 1,
     group: "connection",
     flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-    execute: (session) => {
-      session.reset();
-      endExport(session);
+    execute: (session, _args, { clients }) => {
+      clients.reset(session);
       return "RESET";
     },
   },

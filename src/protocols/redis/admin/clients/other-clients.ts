@@ -1,27 +1,28 @@
 // CLIENT LIST, KILL and UNBLOCK: about the clients of all members.
 
 import { fromUtf8 } from "../../../../base/index.ts";
+import { userOf } from "../../acl/acl-users.ts";
 import {
   integerOf,
   optionOf,
   parseCount,
   syntaxError,
 } from "../../commands/arguments/arguments.ts";
+import type { Session } from "../../session/session.ts";
+import type { Answer } from "../../resp/answer.ts";
 import { ErrorReply, nullArray, VerbatimReply } from "../../resp/reply.ts";
-import { userOf } from "../../acl/acl-users.ts";
+import type { Services } from "../services.ts";
 import { describeClient, isOfType, parseClientType } from "./client-list.ts";
-import type { Answer } from "../command.ts";
-import type { RedisMember } from "../../connection/member.ts";
 import { askOthers, type Question } from "./other-members.ts";
-import type { Session } from "../../connection/session.ts";
 
 type Args = readonly Uint8Array[];
+type Parts = Pick<Services, "blocked" | "clients" | "monitors" | "node">;
 type Test = (session: Session) => boolean;
 
 const unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 const invalidClientId = "ERR Invalid client ID";
 
-function listHere({ sessions }: RedisMember, [option, ...values]: Args): string {
+function listHere(parts: Parts, [option, ...values]: Args): string {
   let test: Test = () => true;
   const [first] = values;
   if (optionOf(option) === "TYPE" && first !== undefined && values.length === 1) {
@@ -33,11 +34,11 @@ function listHere({ sessions }: RedisMember, [option, ...values]: Args): string 
   } else if (option !== undefined) {
     throw new ErrorReply(syntaxError);
   }
-  const chosen = [...sessions.values()].filter(test);
-  return chosen.map((client) => `${describeClient(client)}\n`).join("");
+  const chosen = parts.clients.all().filter(test);
+  return chosen.map((client) => `${describeClient(client, parts)}\n`).join("");
 }
 
-function parseKillOption(member: RedisMember, option: string, value: Uint8Array): Test {
+function parseKillOption(parts: Parts, option: string, value: Uint8Array): Test {
   const text = fromUtf8(value);
   switch (option) {
     case "ID": {
@@ -56,10 +57,10 @@ function parseKillOption(member: RedisMember, option: string, value: Uint8Array)
       return (client) => isOfType(client, type);
     }
     case "USER":
-      if (userOf(member.requests.handle.auth, text) === undefined) {
+      if (userOf(parts.node.auth, text) === undefined) {
         throw new ErrorReply(`ERR No such user '${text}'`);
       }
-      return (client) => client.user === text;
+      return (client) => client.access.user === text;
     case "MAXAGE": {
       const ageSeconds = parseCount(value, "ERR maxage is not an integer or out of range");
       if (ageSeconds <= 0) {
@@ -73,9 +74,9 @@ function parseKillOption(member: RedisMember, option: string, value: Uint8Array)
 }
 
 /** One argument is the older form: an address. */
-function parseKill(member: RedisMember, args: Args, asking: Session | undefined): Test {
+function parseKill(parts: Parts, args: Args, asking: Session | undefined): Test {
   if (args.length === 1) {
-    return parseKillOption(member, "ADDR", args[0] as Uint8Array);
+    return parseKillOption(parts, "ADDR", args[0] as Uint8Array);
   }
   // As in Redis the last one of each kind counts.
   const tests = new Map<string, Test>();
@@ -93,7 +94,7 @@ function parseKill(member: RedisMember, args: Args, asking: Session | undefined)
       }
       skipsItself = answer === "YES";
     } else {
-      tests.set(option, parseKillOption(member, option, value));
+      tests.set(option, parseKillOption(parts, option, value));
     }
   }
   const all = [...tests.values()];
@@ -101,8 +102,8 @@ function parseKill(member: RedisMember, args: Args, asking: Session | undefined)
 }
 
 /** Returns how many. `asking` is closed only after its answer. */
-function killHere(member: RedisMember, args: Args, asking?: Session): number {
-  const victims = [...member.sessions.values()].filter(parseKill(member, args, asking));
+function killHere(parts: Parts, args: Args, asking?: Session): number {
+  const victims = parts.clients.all().filter(parseKill(parts, args, asking));
   for (const { link } of victims) {
     if (link === asking?.link) {
       link.end();
@@ -113,49 +114,52 @@ function killHere(member: RedisMember, args: Args, asking?: Session): number {
   return victims.length;
 }
 
-async function unblockHere(member: RedisMember, args: Args): Promise<number> {
+async function unblockHere(parts: Parts, args: Args): Promise<number> {
   const [id, reason] = args as [Uint8Array, Uint8Array?];
   const isTimeout = reason === undefined || optionOf(reason) === "TIMEOUT";
   if (!isTimeout && optionOf(reason) !== "ERROR") {
     throw new ErrorReply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
   }
-  const client = member.sessions.get(parseCount(id));
+  const client = parts.clients.get(parseCount(id));
   const reply = isTimeout ? nullArray : new ErrorReply(unblocked);
-  return client !== undefined && (await member.blocked.unblock(client, reply)) ? 1 : 0;
+  return client !== undefined && (await parts.blocked.unblock(client, reply)) ? 1 : 0;
 }
 
-const listQuestion: Question = { name: "client list", answer: listHere };
-const killQuestion: Question = {
+const listQuestion: Question<Parts> = { name: "client list", answer: listHere };
+const killQuestion: Question<Parts> = {
   name: "client kill",
-  answer: (member, args) => String(killHere(member, args)),
+  answer: (parts, args) => String(killHere(parts, args)),
 };
-const unblockQuestion: Question = {
+const unblockQuestion: Question<Parts> = {
   name: "client unblock",
-  answer: async (member, args) => String(await unblockHere(member, args)),
+  answer: async (parts, args) => String(await unblockHere(parts, args)),
 };
 
-export const clientQuestions: readonly Question[] = [listQuestion, killQuestion, unblockQuestion];
+export const clientQuestions: readonly Question<Parts>[] = [
+  listQuestion,
+  killQuestion,
+  unblockQuestion,
+];
 
 function sumOf(counts: readonly string[]): number {
   return counts.reduce((sum, count) => sum + Number(count), 0);
 }
 
-export async function listClients({ member }: Session, args: Args): Promise<Answer> {
-  const own = listHere(member, args);
-  return new VerbatimReply(own + (await askOthers(member, listQuestion, args)).join(""));
+export async function listClients(_session: Session, args: Args, parts: Parts): Promise<Answer> {
+  const own = listHere(parts, args);
+  return new VerbatimReply(own + (await askOthers(parts.node.peers, listQuestion, args)).join(""));
 }
 
-export async function killClients(session: Session, args: Args): Promise<Answer> {
-  const { member } = session;
+export async function killClients(session: Session, args: Args, parts: Parts): Promise<Answer> {
   const count =
-    killHere(member, args, session) + sumOf(await askOthers(member, killQuestion, args));
+    killHere(parts, args, session) + sumOf(await askOthers(parts.node.peers, killQuestion, args));
   if (args.length === 1 && count === 0) {
     throw new ErrorReply("ERR No such client");
   }
   return args.length === 1 ? "OK" : count;
 }
 
-export async function unblockClient({ member }: Session, args: Args): Promise<Answer> {
-  const count = await unblockHere(member, args);
-  return count > 0 ? count : sumOf(await askOthers(member, unblockQuestion, args));
+export async function unblockClient(_session: Session, args: Args, parts: Parts): Promise<Answer> {
+  const count = await unblockHere(parts, args);
+  return count > 0 ? count : sumOf(await askOthers(parts.node.peers, unblockQuestion, args));
 }

@@ -4,29 +4,27 @@
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import type { PeerMessaging } from "../../../../node/handle.ts";
 import { RedisCommand } from "../../../../wire/index.ts";
-import type { RedisMember } from "../../connection/member.ts";
 
 /** Its arguments were checked by the member that the client is on. */
-export interface Question {
+export interface Question<Parts> {
   readonly name: string;
-  answer(member: RedisMember, args: readonly Uint8Array[]): string | Promise<string>;
+  answer(parts: Parts, args: readonly Uint8Array[]): string | Promise<string>;
 }
 
 /** The answers of the other members, without those that are down, slow or of earlier versions. */
 export async function askOthers(
-  { requests }: RedisMember,
-  { name }: Question,
+  peers: Pick<PeerMessaging, "ask" | "connected">,
+  { name }: { readonly name: string },
   args: readonly Uint8Array[],
 ): Promise<string[]> {
-  const { peers } = requests.handle;
   const encoded = RedisCommand.encode({ databaseIndex: 0, name, args });
   const answers = await Promise.allSettled(peers.connected().map((id) => peers.ask(id, encoded)));
   return answers.flatMap((each) => (each.status === "fulfilled" ? [fromUtf8(each.value)] : []));
 }
 
-export function answererOf(
-  member: RedisMember,
-  questions: readonly Question[],
+export function answererOf<Parts>(
+  parts: Parts,
+  questions: readonly Question<Parts>[],
 ): PeerMessaging["answerer"] {
   return async (encoded) => {
     const { name, args } = RedisCommand.decode(encoded);
@@ -34,6 +32,6 @@ export function answererOf(
     if (question === undefined) {
       throw new Error(`a question that is not known: ${JSON.stringify(name)}`);
     }
-    return utf8(await question.answer(member, args));
+    return utf8(await question.answer(parts, args));
   };
 }

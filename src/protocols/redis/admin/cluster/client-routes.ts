@@ -2,7 +2,7 @@
 // and mean that member where the client is: loopback and 0.0.0.0 mean the client's own machine.
 
 import type { Member } from "../../../../node/handle.ts";
-import type { Link } from "../../connection/session.ts";
+import type { Link } from "../../session/session.ts";
 
 export interface Address {
   readonly host: string;

@@ -3,17 +3,12 @@
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import { waitForDisks, waitForFollowers } from "../../commands/wait.ts";
+import type { Session } from "../../session/session.ts";
+import type { Answer } from "../../resp/answer.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../../resp/reply.ts";
-import { type Answer, container, type SessionCommand } from "../command.ts";
-import {
-  type ClusterMember,
-  type ClusterView,
-  slotCount,
-  viewCluster,
-  viewReplication,
-  viewToRoute,
-} from "./cluster-view.ts";
-import type { Session } from "../../connection/session.ts";
+import { container, type SessionCommand } from "../command.ts";
+import type { Services } from "../services.ts";
+import { type ClusterMember, type ClusterView, slotCount } from "./cluster-view.ts";
 import { slotOf } from "./slots.ts";
 
 const lastSlot = slotCount - 1;
@@ -67,8 +62,12 @@ function nodes(view: ClusterView): Reply {
   return new VerbatimReply(members.map((member) => `${lineOf(view, member)}\n`).join(""));
 }
 
-async function replicas(session: Session, [named]: readonly Uint8Array[]): Promise<Answer> {
-  const view = await viewCluster(session);
+async function replicas(
+  { link }: Session,
+  [named]: readonly Uint8Array[],
+  { topology }: Pick<Services, "topology">,
+): Promise<Answer> {
+  const view = await topology.view(link);
   const id = fromUtf8(named as Uint8Array);
   if (id !== view.leader.id) {
     const isKnown = view.followers.some((follower) => follower.id === id);
@@ -98,9 +97,9 @@ function info({ followers, hasLeader, reachedVoters, quorum, term }: ClusterView
 
 function shown(
   show: (view: ClusterView) => Reply,
-  view = viewCluster,
-): (session: Session) => Promise<Answer> {
-  return async (session) => show(await view(session));
+  view: "view" | "viewToRoute" = "view",
+): SessionCommand["execute"] {
+  return async ({ link }, _args, { topology }) => show(await topology[view](link));
 }
 
 const clusterCommand = container(
@@ -112,19 +111,19 @@ const clusterCommand = container(
       name: "slots",
       arity: 2,
       doc: "Return which members serve which slots.",
-      execute: shown(slots, viewToRoute),
+      execute: shown(slots, "viewToRoute"),
     },
     {
       name: "shards",
       arity: 2,
       doc: "Return the same, with the state of each member.",
-      execute: shown(shards, viewToRoute),
+      execute: shown(shards, "viewToRoute"),
     },
     {
       name: "nodes",
       arity: 2,
       doc: "Return the members as lines of text.",
-      execute: shown(nodes, viewToRoute),
+      execute: shown(nodes, "viewToRoute"),
     },
     ...["replicas", "slaves"].map((name) => ({
       name,
@@ -163,7 +162,7 @@ const clusterCommand = container(
 );
 
 function onFollowers(wait: typeof waitForFollowers): SessionCommand["execute"] {
-  return ({ member }, args) => wait(args, () => member.requests.handle.status().safeFollowerCount);
+  return (_session, args, { node }) => wait(args, () => node.status().safeFollowerCount);
 }
 
 function role({ self, leader, followers, hasLeader, offset }: ClusterView): Reply {
@@ -184,10 +183,9 @@ const modes = ["readonly", "readwrite", "asking"].map(
     arity: 1,
     group: "cluster",
     flags: ["loading", "stale", "fast"],
-    execute: (session) => {
+    execute: (session, _args, { node }) => {
       if (name !== "asking") {
-        session.seesReplica =
-          name === "readonly" && !session.member.requests.handle.status().isLeader;
+        session.seesReplica = name === "readonly" && !node.status().isLeader;
       }
       return "OK";
     },
@@ -198,11 +196,11 @@ const modes = ["readonly", "readwrite", "asking"].map(
 function unlessStandalone(command: SessionCommand): SessionCommand {
   return {
     ...command,
-    execute: (session, args) => {
-      if (session.member.isStandalone) {
+    execute: (session, args, context) => {
+      if (context.topology.isStandalone) {
         throw new ErrorReply("ERR This instance has cluster support disabled");
       }
-      return command.execute(session, args);
+      return command.execute(session, args, context);
     },
   };
 }
@@ -214,7 +212,7 @@ export const clusterCommands: readonly SessionCommand[] = [
     arity: 1,
     group: "server",
     flags: ["noscript", "loading", "stale", "fast"],
-    execute: async (session) => role(await viewReplication(session)),
+    execute: async ({ link }, _args, { topology }) => role(await topology.viewReplication(link)),
   },
   {
     name: "wait",

@@ -3,8 +3,10 @@
 // serve no Redis clients are left out.
 
 import { type MemberId, system } from "../../../../base/index.ts";
-import { addressFor } from "./client-routes.ts";
-import type { Session } from "../../connection/session.ts";
+import type { NodeHandle } from "../../../../node/handle.ts";
+import type { Outage } from "../../session/outage.ts";
+import { addressFor, type Route } from "./client-routes.ts";
+import type { MemberListeners } from "./member-listeners.ts";
 
 export const slotCount = 16_384;
 /** The name that sentinels' own documentation gives to the master. */
@@ -42,72 +44,96 @@ export interface ClusterView {
   readonly offset: number;
 }
 
-export async function viewCluster(session: Session): Promise<ClusterView> {
-  const { handle } = session.member.requests;
-  const { listeners } = session.member;
-  await listeners.refresh();
-  const members = await handle.read(system, false, (state) => state.members());
-  const { memberId, leader: leaderId, term, applied } = handle.status();
-  const isLeaderKnown = members.some(({ id }) => id === leaderId);
-  const { peers } = handle;
-  const reached = [memberId, ...peers.connected()];
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const offset = Number(applied);
-  const serving = members.flatMap((member) => {
-    const its = listeners.of(member.id);
-    return its === "none" ? [] : [{ ...member, listeners: its, isSelf: member.id === memberId }];
-  });
-  const isLeaderShown = serving.some(({ id }) => id === leaderId);
-  const shown = serving.map((member): ClusterMember => {
-    const { isSelf } = member;
-    const isLeader = isLeaderShown ? member.id === leaderId : isSelf;
-    return {
-      ...addressFor({ link: session.link, ownListeners: listeners.own, to: member }),
-      id: hexIdOf(member.id),
-      isLeader,
-      isSelf,
-      isDown: isLeader
-        ? isSelf && session.member.outage.refusal !== undefined
-        : !reached.includes(member.id),
-      offset: isSelf ? offset : Math.min(offset, peers.matchIndexOf(member.id) ?? offset),
-    };
-  });
-  const nowhere = {
-    id: "0".repeat(40),
-    host: "",
-    port: 0,
-    isLeader: true,
-    isSelf: true,
-    isDown: false,
-    offset,
-  };
-  const self = shown.find(({ isSelf }) => isSelf) ?? nowhere;
-  return {
-    self,
-    leader: shown.find(({ isLeader }) => isLeader) ?? self,
-    followers: shown.filter(({ isLeader }) => !isLeader),
-    hasLeader: isLeaderKnown && reached.includes(leaderId),
-    reachedVoters: voters.filter(({ id }) => reached.includes(id)).length,
-    quorum: Math.floor(voters.length / 2) + 1,
-    term: Number(term),
-    offset,
-  };
-}
+type Node = Pick<NodeHandle, "peers" | "read" | "status">;
 
-/** For clients that look for the master. In an outage it fails, so that they ask another member. */
-export function viewToRoute(session: Session): Promise<ClusterView> {
-  const { refusal } = session.member.outage;
-  return refusal === undefined ? viewCluster(session) : Promise.reject(refusal);
-}
+export class Topology {
+  readonly listeners: MemberListeners;
+  /** Clients are shown a single master instead of the members. */
+  readonly isStandalone: boolean;
+  readonly #node: Node;
+  readonly #outage: Pick<Outage, "refusal">;
 
-/** For ROLE and INFO. Some clients refuse to write to a server that calls itself a replica. */
-export async function viewReplication(session: Session): Promise<ClusterView> {
-  const view = await viewCluster(session);
-  if (!session.member.isStandalone) {
-    return view;
+  constructor(
+    node: Node,
+    listeners: MemberListeners,
+    outage: Pick<Outage, "refusal">,
+    isStandalone: boolean,
+  ) {
+    this.listeners = listeners;
+    this.isStandalone = isStandalone;
+    this.#node = node;
+    this.#outage = outage;
   }
-  const self = { ...view.self, isLeader: true };
-  return { ...view, self, leader: self, followers: [] };
+
+  /** With the addresses at which the client of `link` reaches the members. */
+  async view(link: Route["link"]): Promise<ClusterView> {
+    const { listeners } = this;
+    await listeners.refresh();
+    const members = await this.#node.read(system, false, (state) => state.members());
+    const { memberId, leader: leaderId, term, applied } = this.#node.status();
+    const isLeaderKnown = members.some(({ id }) => id === leaderId);
+    const { peers } = this.#node;
+    const reached = [memberId, ...peers.connected()];
+    const voters = members.filter(({ isLearner }) => !isLearner);
+    const offset = Number(applied);
+    const serving = members.flatMap((member) => {
+      const its = listeners.of(member.id);
+      return its === "none" ? [] : [{ ...member, listeners: its, isSelf: member.id === memberId }];
+    });
+    const isLeaderShown = serving.some(({ id }) => id === leaderId);
+    const shown = serving.map((member): ClusterMember => {
+      const { isSelf } = member;
+      const isLeader = isLeaderShown ? member.id === leaderId : isSelf;
+      return {
+        ...addressFor({ link, ownListeners: listeners.own, to: member }),
+        id: hexIdOf(member.id),
+        isLeader,
+        isSelf,
+        isDown: isLeader
+          ? isSelf && this.#outage.refusal !== undefined
+          : !reached.includes(member.id),
+        offset: isSelf ? offset : Math.min(offset, peers.matchIndexOf(member.id) ?? offset),
+      };
+    });
+    const nowhere = {
+      id: "0".repeat(40),
+      host: "",
+      port: 0,
+      isLeader: true,
+      isSelf: true,
+      isDown: false,
+      offset,
+    };
+    const self = shown.find(({ isSelf }) => isSelf) ?? nowhere;
+    return {
+      self,
+      leader: shown.find(({ isLeader }) => isLeader) ?? self,
+      followers: shown.filter(({ isLeader }) => !isLeader),
+      hasLeader: isLeaderKnown && reached.includes(leaderId),
+      reachedVoters: voters.filter(({ id }) => reached.includes(id)).length,
+      quorum: Math.floor(voters.length / 2) + 1,
+      term: Number(term),
+      offset,
+    };
+  }
+
+  /**
+   * For clients that look for the master. In an outage it fails, so that they ask another member.
+   */
+  viewToRoute(link: Route["link"]): Promise<ClusterView> {
+    const { refusal } = this.#outage;
+    return refusal === undefined ? this.view(link) : Promise.reject(refusal);
+  }
+
+  /** For ROLE and INFO. Some clients refuse to write to a server that calls itself a replica. */
+  async viewReplication(link: Route["link"]): Promise<ClusterView> {
+    const view = await this.view(link);
+    if (!this.isStandalone) {
+      return view;
+    }
+    const self = { ...view.self, isLeader: true };
+    return { ...view, self, leader: self, followers: [] };
+  }
 }
 
 export function hexIdOf(id: MemberId): string {

@@ -6,10 +6,10 @@
 import { type Clock, type MemberId, noMember, type Timer, utf8 } from "../../../../base/index.ts";
 import type { NodeHandle } from "../../../../node/handle.ts";
 import { latin1 } from "../../commands/arguments/arguments.ts";
+import type { Session } from "../../session/session.ts";
 import { errorReplyOf } from "../../errors.ts";
 import { encodePush } from "../../resp/reply-writer.ts";
-import { hexIdOf, masterName, viewCluster } from "./cluster-view.ts";
-import type { Session } from "../../connection/session.ts";
+import { hexIdOf, masterName, type Topology } from "./cluster-view.ts";
 
 const channel = "+switch-master";
 const lookMs = 100;
@@ -20,13 +20,19 @@ export function isFailoverChannel(name: Uint8Array): boolean {
 
 export class FailoverNews {
   readonly #handle: Pick<NodeHandle, "standing" | "peers">;
+  readonly #topology: Pick<Topology, "view">;
   readonly #clock: Pick<Clock, "after">;
   readonly #listeners = new Set<Session>();
   /** Those that listeners may take for the master. */
   readonly #masters = new Set<MemberId>();
   #timer: Timer | undefined;
 
-  constructor(handle: Pick<NodeHandle, "standing" | "peers">, clock: Pick<Clock, "after">) {
+  constructor(
+    handle: Pick<NodeHandle, "standing" | "peers">,
+    topology: Pick<Topology, "view">,
+    clock: Pick<Clock, "after">,
+  ) {
+    this.#topology = topology;
     this.#handle = handle;
     this.#clock = clock;
   }
@@ -63,14 +69,20 @@ export class FailoverNews {
     for (const former of this.#masters.add(leader)) {
       if (former !== leader && former !== peers.own && !peers.connected().includes(former)) {
         this.#masters.delete(former);
-        this.#listeners.forEach((session) => void tell(session, former).catch(errorReplyOf));
+        this.#listeners.forEach(
+          (session) => void tell(session, former, this.#topology).catch(errorReplyOf),
+        );
       }
     }
   }
 }
 
-async function tell(session: Session, former: MemberId): Promise<void> {
-  const { leader, followers } = await viewCluster(session);
+async function tell(
+  session: Session,
+  former: MemberId,
+  topology: Pick<Topology, "view">,
+): Promise<void> {
+  const { leader, followers } = await topology.view(session.link);
   // It may have been removed.
   const old = followers.find(({ id }) => id === hexIdOf(former)) ?? leader;
   const text = [masterName, old.host, old.port, leader.host, leader.port].join(" ");

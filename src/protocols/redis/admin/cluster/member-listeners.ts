@@ -7,9 +7,11 @@ import { RedisCommand } from "../../../../wire/index.ts";
 import type { Listener } from "./client-routes.ts";
 import type { Question } from "../clients/other-members.ts";
 
-export const listenersQuestion: Question = {
+export const listenersQuestion: Question<{
+  readonly topology: { readonly listeners: MemberListeners };
+}> = {
   name: "listeners",
-  answer: ({ listeners }) => JSON.stringify(listeners.own),
+  answer: ({ topology }) => JSON.stringify(topology.listeners.own),
 };
 
 /** How long the answers are used before the members are asked again. */

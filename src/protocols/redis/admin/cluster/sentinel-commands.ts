@@ -2,15 +2,8 @@
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import { ErrorReply, MapReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { type Answer, container, type SessionCommand } from "../command.ts";
-import {
-  type ClusterMember,
-  type ClusterView,
-  masterName,
-  viewCluster,
-  viewToRoute,
-} from "./cluster-view.ts";
-import type { Session } from "../../connection/session.ts";
+import { container, type SessionCommand } from "../command.ts";
+import { type ClusterMember, type ClusterView, masterName } from "./cluster-view.ts";
 
 function row(fields: Readonly<Record<string, string | number>>): Reply {
   return new MapReply(
@@ -67,12 +60,15 @@ function checkQuorum({ reachedVoters, quorum }: ClusterView): Reply {
 }
 
 /** For subcommands that name the master. */
-function ofMaster(show: (view: ClusterView) => Reply, view = viewCluster) {
-  return async (session: Session, [name]: readonly Uint8Array[]): Promise<Answer> => {
+function ofMaster(
+  show: (view: ClusterView) => Reply,
+  view: "view" | "viewToRoute" = "view",
+): SessionCommand["execute"] {
+  return async ({ link }, [name], { topology }) => {
     if (name === undefined || fromUtf8(name) !== masterName) {
       throw new ErrorReply("ERR No such master with that name");
     }
-    return show(await view(session));
+    return show(await topology[view](link));
   };
 }
 
@@ -93,8 +89,8 @@ export const sentinelCommand: SessionCommand = container(
       arity: 3,
       usage: "<master-name>",
       doc: `Return the address of the leader, whose name is ${masterName}.`,
-      execute: async (session, [name = new Uint8Array(0)]) => {
-        const { leader } = await viewToRoute(session);
+      execute: async ({ link }, [name = new Uint8Array(0)], { topology }) => {
+        const { leader } = await topology.viewToRoute(link);
         return fromUtf8(name) === masterName
           ? [utf8(leader.host), utf8(String(leader.port))]
           : nullArray;
@@ -104,14 +100,14 @@ export const sentinelCommand: SessionCommand = container(
       name: "masters",
       arity: 2,
       doc: "Return the one master, which is the leader.",
-      execute: async (session) => [master(await viewCluster(session))],
+      execute: async ({ link }, _args, { topology }) => [master(await topology.view(link))],
     },
     {
       name: "master",
       arity: 3,
       usage: "<master-name>",
       doc: "Return the state of the leader.",
-      execute: ofMaster(master, viewToRoute),
+      execute: ofMaster(master, "viewToRoute"),
     },
     { name: "replicas", ...replicasOf },
     { name: "slaves", ...replicasOf },
@@ -133,7 +129,7 @@ export const sentinelCommand: SessionCommand = container(
       name: "myid",
       arity: 2,
       doc: "Return the ID of this member.",
-      execute: async (session) => utf8((await viewCluster(session)).self.id),
+      execute: async ({ link }, _args, { topology }) => utf8((await topology.view(link)).self.id),
     },
   ],
 );

@@ -1,5 +1,5 @@
 // A result that is too large for one entry of the log is written in parts to a draft, which no
-// client can see, and then takes the place of its target at once (executor/large-results.ts). Only
+// client can see, and then takes the place of its target at once (chunked/large-results.ts). Only
 // members send these commands.
 //
 // The first two begin with the same arguments: the target, its database, the version that it had

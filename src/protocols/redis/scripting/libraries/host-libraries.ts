@@ -1,7 +1,7 @@
 // All that scripts find beside the libraries of Lua itself.
 
 import { hash } from "node:crypto";
-import { redisVersion } from "../../admin/version.ts";
+import { redisVersion } from "../../version.ts";
 import { bitLibrary } from "./bit-library.ts";
 import { register } from "./function-registration.ts";
 import { type JsonSettings, jsonSettings } from "./json-encoder.ts";

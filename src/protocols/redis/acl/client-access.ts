@@ -1,0 +1,190 @@
+// Who a client is and what it may do: its login, and its permissions by ACL rules or by roles.
+
+import { AclLogin, type Client, type Requests } from "../../../admission/index.ts";
+import { type Caller, QuorateError } from "../../../base/index.ts";
+import { Acl, aclOf } from "../commands/acl.ts";
+import { rangeOfKey } from "../commands/rights.ts";
+import type { Checked, SubscriptionKind } from "../executor/contract.ts";
+import { rangeOfSubscription } from "./channel-permissions.ts";
+
+/** The user of a client that has not logged in, and of a password without a name. */
+export const defaultUser = "default";
+
+/** What the connection tells about its client. */
+export interface ClientOrigin {
+  /** As "10.0.0.7:52100". */
+  readonly address: string;
+  readonly isLocalOrCertified: boolean;
+  readonly certificateName: string | undefined;
+}
+
+export class ClientAccess {
+  readonly #admission: Pick<Requests, "callers" | "handle" | "isProtected">;
+  readonly #origin: ClientOrigin;
+  #client: Client;
+
+  constructor(
+    admission: Pick<Requests, "callers" | "handle" | "isProtected">,
+    origin: ClientOrigin,
+  ) {
+    this.#admission = admission;
+    this.#origin = origin;
+    this.#client = this.#stranger();
+  }
+
+  get client(): Client {
+    return this.#client;
+  }
+
+  /** Throws QuorateError when the login is void, as after a change of the password. */
+  get caller(): Caller {
+    const { callers, handle } = this.#admission;
+    return this.#aclLogin()?.callerNow(handle.auth) ?? callers.of(this.#client);
+  }
+
+  /** The rules of its user, if ACL SETUSER has made that. They hold with authentication off too. */
+  get acl(): Acl | undefined {
+    const user = this.#aclLogin()?.user;
+    if (user === undefined) {
+      return undefined;
+    }
+    return this.hasLostUser
+      ? new Acl({ user, selectors: [] })
+      : aclOf(this.#admission.handle.auth, user);
+  }
+
+  /** Such a user was deleted, or takes no strangers any more. */
+  get hasLostUser(): boolean {
+    return this.#aclLogin()?.isVoid(this.#admission.handle.auth) === true;
+  }
+
+  /** Gives `sent` its `recheck`. `permitting` are rules that are known to permit it. */
+  checked<T extends Checked>(
+    sent: T,
+    name: string,
+    args: readonly Uint8Array[],
+    permitting?: Acl,
+  ): T {
+    if (this.#aclLogin() === undefined) {
+      return sent;
+    }
+    let last = permitting;
+    const recheck: Checked["recheck"] = () => {
+      const { acl } = this;
+      const denial = acl === last ? undefined : acl?.denialOf(name, args);
+      last = denial === undefined ? acl : last;
+      return denial;
+    };
+    return Object.assign(sent, { recheck });
+  }
+
+  /** By protected mode. */
+  get isDenied(): boolean {
+    return !this.#origin.isLocalOrCertified && this.#admission.isProtected;
+  }
+
+  /** Nobody needs to while authentication is off. */
+  get isLoggedIn(): boolean {
+    if (this.#aclLogin() !== undefined) {
+      return !this.hasLostUser;
+    }
+    if (!this.#admission.handle.auth.enabled) {
+      return true;
+    }
+    try {
+      return this.caller.user !== "";
+    } catch (error) {
+      if (error instanceof QuorateError) {
+        return false;
+      }
+      throw error;
+    }
+  }
+
+  /** The name that Redis has for it. */
+  get user(): string {
+    const isKnown = this.#admission.handle.auth.enabled && this.isLoggedIn;
+    return this.#aclLogin()?.user ?? (isKnown ? this.caller.user : defaultUser);
+  }
+
+  /** For a command that changes the member or shows other clients: everybody may without users. */
+  mayAdminister(name: string, args: readonly Uint8Array[]): boolean {
+    const { auth } = this.#admission.handle;
+    const { isLoggedIn, acl } = this;
+    if (acl !== undefined) {
+      return acl.missingRight(name, args) === undefined;
+    }
+    return !auth.enabled || (isLoggedIn && auth.checkRoot(this.caller) === undefined);
+  }
+
+  maySubscribe(kind: SubscriptionKind, name: Uint8Array): boolean {
+    const { auth } = this.#admission.handle;
+    const { isLoggedIn, acl } = this;
+    if (acl !== undefined || !auth.enabled || !isLoggedIn) {
+      return acl?.mayHear(name, kind === "patterns") ?? !auth.enabled;
+    }
+    const { key, rangeEnd } = rangeOfSubscription(kind, name);
+    return auth.checkRead(this.caller, key, rangeEnd) === undefined;
+  }
+
+  mayRead(databaseIndex: number, key: Uint8Array): boolean {
+    const { auth } = this.#admission.handle;
+    const { isLoggedIn, acl } = this;
+    if (acl !== undefined || !auth.enabled || !isLoggedIn) {
+      return acl?.mayRead(key) ?? !auth.enabled;
+    }
+    const range = rangeOfKey(databaseIndex, key);
+    return auth.checkRead(this.caller, range.key, range.rangeEnd) === undefined;
+  }
+
+  /** The patterns or ranges of the keys that it may read, as texts; "all" for any. */
+  get readableKeys(): readonly string[] | "all" {
+    const { auth } = this.#admission.handle;
+    if (!this.isLoggedIn) {
+      return [];
+    }
+    const selectors = auth.user(this.#aclLogin()?.user ?? "")?.acl?.selectors;
+    if (selectors !== undefined) {
+      const patterns = selectors.flatMap(({ keys }) => keys);
+      return patterns.includes("~*") ? "all" : patterns;
+    }
+    const { caller } = this;
+    return auth.checkRoot(caller) === undefined
+      ? "all"
+      : auth.permitted(caller, "read").map(({ begin, end }) => `${begin.join()} ${end?.join()}`);
+  }
+
+  /** Equal for clients that may read the same keys. */
+  get permissionsId(): string {
+    const { enabled, revision } = this.#admission.handle.auth;
+    return enabled || this.acl !== undefined ? `${revision} ${this.isLoggedIn} ${this.user}` : "";
+  }
+
+  /** Its user was deleted. A client of the default user whose password is new may still send it. */
+  get isUserDeleted(): boolean {
+    return this.hasLostUser && this.#admission.handle.auth.user(this.user) === undefined;
+  }
+
+  /** Undefined ends a login. */
+  logIn(login: Client["login"]): void {
+    this.#client = { ...this.#stranger(), login };
+  }
+
+  /** Logs a stranger in as the default user, if that is open. Only before a request is checked. */
+  admitStranger(): void {
+    const { auth } = this.#admission.handle;
+    if (auth.enabled && this.#client.login === undefined && !this.isLoggedIn) {
+      this.logIn(AclLogin.whileOpen(auth, defaultUser));
+    }
+  }
+
+  #aclLogin(): AclLogin | undefined {
+    const { login } = this.#client;
+    return login instanceof AclLogin ? login : undefined;
+  }
+
+  #stranger(): Client {
+    const { address, certificateName } = this.#origin;
+    return { address, certificateName };
+  }
+}

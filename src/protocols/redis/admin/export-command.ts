@@ -1,0 +1,33 @@
+// EXPORT, which Redis does not have: the data of one moment as an RDB file, piece by piece.
+
+import { emptyBytes } from "../../../base/index.ts";
+import { container, type SessionCommand } from "./command.ts";
+import { syntaxError } from "../commands/arguments/arguments.ts";
+import { ErrorReply } from "../resp/reply.ts";
+
+export const exportCommand: SessionCommand = container(
+  "export",
+  "server",
+  ["noscript", "no_multi"],
+  [
+    {
+      name: "begin",
+      arity: -2,
+      usage: "[<prefix>]",
+      doc: "Begin an RDB file of the data as it is now, and return its first piece.",
+      execute: ({ access }, [prefix = emptyBytes, ...rest], { exports }) => {
+        if (rest.length > 0) {
+          throw new ErrorReply(syntaxError);
+        }
+        // It is kept, and the bytes of a request are not.
+        return exports.begin(access, Uint8Array.from(prefix));
+      },
+    },
+    {
+      name: "next",
+      arity: 2,
+      doc: "Return the next piece, 1 for the last, and counts of keys, libraries, keys scanned and all keys.",
+      execute: ({ access }, _args, { exports }) => exports.next(access),
+    },
+  ],
+);

@@ -1,0 +1,362 @@
+// MULTI, EXEC, DISCARD, WATCH and UNWATCH. Commands on data are executed in one step of the log,
+// and messages published in it; all others are executed when it is done, and not if it is aborted.
+
+import type { Monitors } from "../session/monitors.ts";
+import type { SessionCommand } from "./command.ts";
+import type { Services } from "./services.ts";
+import { optionOf } from "../commands/arguments/arguments.ts";
+import { commands } from "../commands/index.ts";
+import { isPublishing } from "../commands/publishing.ts";
+import type { CalledLine } from "../commands/scripts/called-commands.ts";
+import { errorReplyOf } from "../errors.ts";
+import type { DataCommand, Message } from "../executor/contract.ts";
+import { reachOf } from "../executor/command-cost.ts";
+import { type Answer, Pushes } from "../resp/answer.ts";
+import { ErrorReply, nullArray, type Reply } from "../resp/reply.ts";
+import { sizeOfReply } from "../resp/reply-size.ts";
+import { type CommandRecorder, ScriptCalls } from "../session/command-recorder.ts";
+import { type QueuedCommand, QueuedCommands, type Session } from "../session/session.ts";
+
+type Parts = Pick<
+  Services,
+  "admission" | "blocked" | "clock" | "executor" | "monitors" | "recorder" | "subscriptions"
+>;
+
+/** Of the commands that are not on data. In memory they take up to fifteen times as much. */
+const sessionRepliesBytesMax = 32 * 1024 * 1024;
+/** For which those hold the member at once. What they wait for does not count. */
+const sessionCommandsMsMax = 2_000;
+
+/** For reports beyond these limits. What has an effect is never left out. */
+const omitted = new ErrorReply("ERR too much work for one transaction: this report was left out");
+const reportingCommands: ReadonlySet<string> = new Set(
+  "command info lolwut memory pubsub role sentinel".split(" "),
+);
+const withSubcommands: ReadonlySet<string> = new Set(
+  "acl client cluster config debug latency slowlog".split(" "),
+);
+const reportingSubcommands: ReadonlySet<string> = new Set(
+  (
+    "CAT DOCTOR DRYRUN GENPASS GET GETNAME GETUSER GRAPH HELP HISTOGRAM HISTORY INFO LATEST LINKS " +
+    "LIST LOG NODES PROTOCOL SHARDS SLOTS TRACKINGINFO USERS"
+  ).split(" "),
+);
+
+function isReport({ name, args }: QueuedCommand): boolean {
+  const isReset = optionOf(args[1]) === "RESET" && name === "acl";
+  return (
+    reportingCommands.has(name) ||
+    (withSubcommands.has(name) && reportingSubcommands.has(optionOf(args[0])) && !isReset)
+  );
+}
+
+const aborted = "EXECABORT Transaction discarded because of previous errors.";
+
+/** Redis queues these, and refuses them when their turn comes. */
+const refusals: ReadonlyMap<string, string> = new Map([
+  ["monitor", "ERR MONITOR isn't allowed for DENY BLOCKING client"],
+  ["ssubscribe", "ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client"],
+]);
+
+interface Published {
+  readonly message: Message;
+  /** It stands among the commands on data then, so as not to overtake those of the script. */
+  readonly isBehindScript: boolean;
+}
+
+/** Messages behind a change of subscriptions would overtake it: they follow alone. */
+function messagesOf(
+  session: Session,
+  { commands: all }: QueuedCommands,
+): ReadonlyMap<QueuedCommand, Published> {
+  const messages = new Map<QueuedCommand, Published>();
+  let isBehindScript = false;
+  for (const queued of all) {
+    if (queued.execute === undefined) {
+      isBehindScript ||= commands.get(queued.name)?.group === "scripting";
+      continue;
+    }
+    const { name } = queued;
+    if (name.endsWith("subscribe")) {
+      break;
+    }
+    if (isPublishing(name)) {
+      const [channel, text] = queued.args as [Uint8Array, Uint8Array];
+      const given: Message = { channel, text, isSharded: name === "spublish" };
+      messages.set(queued, {
+        message: session.access.checked(given, name, queued.args),
+        isBehindScript,
+      });
+    }
+  }
+  return messages;
+}
+
+/**
+ * For EXEC: ends the transaction, and returns its commands for a pipeline. Undefined for one that
+ * must be executed by itself.
+ */
+export function takeTransaction(
+  session: Session,
+  { admission, monitors }: Pick<Services, "admission" | "monitors">,
+): readonly DataCommand[] | undefined {
+  const { transaction, watched, databaseIndex, touches, link: requester } = session;
+  if (transaction?.isBroken !== false || !watched.isEmpty) {
+    return undefined;
+  }
+  const taken: DataCommand[] = [];
+  // Other commands take up to half of an entry.
+  let leftBytes = admission.requestBytesMax / 4;
+  for (const queued of transaction.commands) {
+    const inTransaction = taken.length === 0 ? "first" : "further";
+    const { name, args } = queued;
+    const command: DataCommand = { databaseIndex, name, args, touches, requester, inTransaction };
+    leftBytes -= reachOf(command);
+    if (leftBytes < 0 || (queued.execute !== undefined && !isPublishing(name))) {
+      return undefined;
+    }
+    session.runsScripts ||= commands.get(name)?.group === "scripting";
+    taken.push(session.access.checked(command, name, args, session.access.acl));
+  }
+  if (taken.length === 0) {
+    return undefined;
+  }
+  session.transaction = undefined;
+  monitors.tellTransaction(session, taken);
+  return taken;
+}
+
+/** Throws ErrorReply if there is none to execute. */
+function endTransaction(session: Session, monitors: Monitors): QueuedCommands {
+  const { transaction, watched } = session;
+  session.transaction = undefined;
+  if (transaction?.isBroken === false) {
+    return transaction;
+  }
+  monitors.tellTransaction(session, []);
+  if (transaction === undefined) {
+    throw new ErrorReply("ERR EXEC without MULTI");
+  }
+  watched.clear();
+  throw new ErrorReply(aborted);
+}
+
+interface Plan {
+  readonly onData: readonly DataCommand[];
+  /** All commands, for MONITOR. */
+  readonly lines: readonly CalledLine[];
+  /** The answers that are known of the other commands. */
+  readonly chosen: Map<object, Answer>;
+  readonly published: ReadonlyMap<QueuedCommand, Published>;
+}
+
+/** Runs SELECT already, since it decides the database of the commands behind it. */
+async function planOf(
+  session: Session,
+  transaction: QueuedCommands,
+  recorder: CommandRecorder,
+): Promise<Plan> {
+  const onData: DataCommand[] = [];
+  const lines: CalledLine[] = [];
+  const chosen = new Map<object, Answer>();
+  const published = messagesOf(session, transaction);
+  for (const queued of transaction.commands) {
+    const { databaseIndex, touches, link: requester } = session;
+    const { name, args } = queued;
+    const command: DataCommand = { databaseIndex, name, args, touches, requester };
+    lines.push(command);
+    if (queued.execute === undefined || published.get(queued)?.isBehindScript === true) {
+      onData.push(session.access.checked(command, name, args));
+    } else if (name === "select") {
+      chosen.set(queued, await run(session, queued, recorder));
+    }
+  }
+  return { onData, lines, chosen, published };
+}
+
+async function execute(
+  session: Session,
+  _args: readonly Uint8Array[],
+  parts: Parts,
+): Promise<Answer> {
+  const { blocked, executor, monitors, recorder, subscriptions } = parts;
+  const { watched } = session;
+  const transaction = endTransaction(session, monitors);
+  const databaseBefore = session.databaseIndex;
+  const { onData, lines, chosen, published } = await planOf(session, transaction, recorder);
+  const { all: keys, isBroken, swapped, areStillMissing } = watched;
+  const messages = [...published.values()].flatMap((each) =>
+    each.isBehindScript ? [] : each.message,
+  );
+  const isEmpty = onData.length === 0 && keys.length === 0 && messages.length === 0;
+  const calls = new ScriptCalls();
+  const look = (index: number, names: readonly Uint8Array[]) =>
+    executor.transactions.watch(session.caller, index, names);
+  const onExecuted = calls.observe(session.tracked?.begin(onData, true));
+  const sinceMs = performance.now();
+  let replies: readonly Reply[] | undefined;
+  try {
+    const isChanged =
+      isBroken || (swapped.length > 0 && (await watched.haveChangedIn(swapped, look)));
+    if (!isChanged) {
+      const running = isEmpty
+        ? []
+        : executor.transactions.exec(
+            session.caller,
+            onData,
+            keys,
+            onExecuted,
+            messages,
+            areStillMissing,
+          );
+      blocked.supply(onData);
+      replies = await running;
+    }
+  } finally {
+    watched.clear();
+    // Nothing was done, so SELECT was not either.
+    session.databaseIndex = replies === undefined ? databaseBefore : session.databaseIndex;
+    monitors.tellTransaction(session, replies === undefined ? [] : lines);
+  }
+  const elapsedMs = performance.now() - sinceMs;
+  session.runsScripts = false;
+  if (replies === undefined) {
+    return nullArray;
+  }
+  for (const [queued, { message }] of published) {
+    const count = await subscriptions.countInTurn(() => subscriptions.allReceivers(message));
+    recorder.started(queued.name);
+    recorder.answered(session, queued, count, elapsedMs);
+    chosen.set(queued, count);
+  }
+  const ofData = replies.filter((_, at) => !isPublishing(onData[at]?.name));
+  const all = await repliesOf(session, transaction, ofData, chosen, elapsedMs, parts);
+  recorder.calledByScripts(session, calls);
+  return all;
+}
+
+/** `replies` are those on data, `chosen` those that are known of the others. Executes the rest. */
+async function repliesOf(
+  session: Session,
+  transaction: QueuedCommands,
+  replies: readonly Reply[],
+  chosen: ReadonlyMap<object, Answer>,
+  elapsedMs: number,
+  { clock, recorder }: Parts,
+): Promise<readonly Reply[]> {
+  const all: Reply[] = [];
+  let next = 0;
+  let leftBytes = sessionRepliesBytesMax;
+  let leftMs = sessionCommandsMsMax;
+  for (const queued of transaction.commands) {
+    if (queued.execute !== undefined) {
+      let answer = chosen.get(queued);
+      if (answer === undefined && ((leftBytes > 0 && leftMs > 0) || !isReport(queued))) {
+        if (leftMs <= 0) {
+          await new Promise<void>((resolve) => clock.soon(resolve));
+        }
+        const sinceMs = performance.now();
+        const running = run(session, queued, recorder);
+        leftMs -= performance.now() - sinceMs;
+        answer = (await running) ?? null;
+      }
+      const answers =
+        answer instanceof Pushes ? answer.messages : [answer === undefined ? omitted : answer];
+      leftBytes -= sizeOfReply(answers);
+      // One by one: there may be more than a function takes arguments.
+      answers.forEach((each) => all.push(each));
+    } else {
+      const reply = replies[next++] as Reply;
+      recorder.started(queued.name);
+      recorder.answered(session, queued, reply, elapsedMs);
+      all.push(reply);
+    }
+  }
+  return all;
+}
+
+async function run(
+  session: Session,
+  queued: QueuedCommand,
+  recorder: CommandRecorder,
+): Promise<Answer> {
+  const sinceMs = performance.now();
+  const { name, args } = queued;
+  const refusal = refusals.get(name);
+  let answer: Answer;
+  try {
+    // AUTH or ACL SETUSER may stand before it.
+    answer =
+      session.access.acl?.denialOf(name, args) ??
+      (refusal === undefined ? await queued.execute?.() : new ErrorReply(refusal));
+  } catch (error) {
+    answer = errorReplyOf(error);
+  }
+  recorder.started(name);
+  recorder.answered(session, queued, answer, performance.now() - sinceMs);
+  return answer;
+}
+
+export const transactionCommands: readonly SessionCommand[] = [
+  {
+    name: "multi",
+    arity: 1,
+    group: "transactions",
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    execute: (session) => {
+      if (session.transaction !== undefined) {
+        throw new ErrorReply("ERR MULTI calls can not be nested");
+      }
+      session.transaction = new QueuedCommands();
+      return "OK";
+    },
+  },
+  {
+    name: "exec",
+    arity: 1,
+    group: "transactions",
+    flags: ["noscript", "loading", "stale"],
+    execute,
+  },
+  {
+    name: "discard",
+    arity: 1,
+    group: "transactions",
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    execute: (session) => {
+      if (session.transaction === undefined) {
+        throw new ErrorReply("ERR DISCARD without MULTI");
+      }
+      session.transaction = undefined;
+      session.watched.clear();
+      return "OK";
+    },
+  },
+  {
+    name: "watch",
+    arity: -2,
+    group: "transactions",
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    keys: [1, -1, 1],
+    execute: async (session, keys, { executor }) => {
+      if (session.transaction !== undefined) {
+        throw new ErrorReply("ERR WATCH inside MULTI is not allowed");
+      }
+      const { caller, databaseIndex, watched } = session;
+      await watched.add(databaseIndex, keys, (unseen, onLook) =>
+        executor.transactions.watch(caller, databaseIndex, unseen, onLook),
+      );
+      return "OK";
+    },
+  },
+  {
+    name: "unwatch",
+    arity: 1,
+    group: "transactions",
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    execute: (session) => {
+      session.watched.clear();
+      return "OK";
+    },
+  },
+];

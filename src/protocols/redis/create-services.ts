@@ -1,0 +1,144 @@
+// Builds the parts that the Redis clients of a member share, and connects them.
+
+import { randomBytes } from "node:crypto";
+import { RenewedWrites, type Requests } from "../../admission/index.ts";
+import type { Clock, MetricsRegistry } from "../../base/index.ts";
+import type { ConnectionBound } from "../../net/listener/index.ts";
+import { AclLog } from "./acl/acl-log.ts";
+import { DenialRecorder } from "./admin/acl/denials.ts";
+import { Monitors } from "./session/monitors.ts";
+import type { Listener } from "./admin/cluster/client-routes.ts";
+import { Topology } from "./admin/cluster/cluster-view.ts";
+import { FailoverNews } from "./admin/cluster/failover-news.ts";
+import { MemberListeners } from "./admin/cluster/member-listeners.ts";
+import type { Context } from "./admin/command.ts";
+import { CommandTable } from "./admin/command-table.ts";
+import { sessionCommands } from "./admin/commands.ts";
+import { applySettings } from "./admin/config/apply-settings.ts";
+import { Settings, valueBytesMaxOf } from "./admin/config/settings.ts";
+import { Samples } from "./statistics/samples.ts";
+import type { Services } from "./admin/services.ts";
+import { BlockedClients } from "./blocking/blocked-clients.ts";
+import { commands as dataCommands } from "./commands/index.ts";
+import type { Executor } from "./executor/contract.ts";
+import { Exports } from "./export/exports.ts";
+import { Subscriptions } from "./pubsub/subscriptions.ts";
+import { CommandMetrics } from "./statistics/command-metrics.ts";
+import { LatencyMonitor } from "./statistics/latency-monitor.ts";
+import { SlowLog } from "./statistics/slow-log.ts";
+import { Statistics } from "./statistics/statistics.ts";
+import { Tracking } from "./tracking/tracking.ts";
+import { CommandRecorder } from "./session/command-recorder.ts";
+import { Clients } from "./session/clients.ts";
+import { Outage } from "./session/outage.ts";
+import { WatchRegistry } from "./session/watched-keys.ts";
+
+export interface RedisOptions {
+  readonly executor: Executor;
+  readonly admission: Requests;
+  readonly clock: Clock;
+  readonly registry: MetricsRegistry;
+  readonly connections: ConnectionBound;
+  /** Of one write or transaction, as it is in the log. */
+  readonly writeBytesMax: number;
+  /** Clients are shown a single master instead of the members. */
+  readonly isStandalone?: boolean;
+  /** Where this member takes Redis clients; without any, at its advertised addresses. */
+  readonly listeners?: readonly Listener[];
+}
+
+export function createServices(options: RedisOptions): Context {
+  const { admission, clock, connections, executor, registry } = options;
+  const node = admission.handle;
+  const settings = createSettings(options);
+  const clientState = createClientState(options, settings);
+  const { clients, monitors } = clientState;
+  const outage = new Outage(node, clock, (refusal) => clients.failWaiting(refusal));
+  const listeners = new MemberListeners(options.listeners ?? [], node.peers, clock);
+  const topology = new Topology(node, listeners, outage, options.isStandalone ?? false);
+  const statistics = new Statistics({
+    changes: executor.changes,
+    lookups: executor.lookups,
+    keyUsage: node.keyUsage,
+    refusedConnections: connections.refused,
+  });
+  const samples = new Samples(clock, {
+    hasClients: () => clients.size > 0,
+    traffic: () => statistics,
+    sizeBytes: () => node.dataQuota.sizeInUseBytes,
+  });
+  const commands = new CommandTable(dataCommands.values(), sessionCommands);
+  const [slowLog, latency, aclLog] = [new SlowLog(clock), new LatencyMonitor(), new AclLog()];
+  const metrics = new CommandMetrics(registry, admission.slow);
+  const denials = new DenialRecorder({ ...clientState, aclLog, clock, commands, node, statistics });
+  const context: Context = {
+    ...clientState,
+    clock,
+    node,
+    admission,
+    renewedWrites: new RenewedWrites(node),
+    executor,
+    commands,
+    outage,
+    topology,
+    failovers: new FailoverNews(node, topology, clock),
+    settings,
+    recorder: new CommandRecorder({
+      clock,
+      metrics,
+      statistics,
+      slowLog,
+      latency,
+      denials,
+      monitors,
+      outage,
+    }),
+    statistics,
+    samples,
+    slowLog,
+    latency,
+    aclLog,
+    instance: {
+      runId: randomBytes(20).toString("hex"),
+      sinceMs: clock.monotonicMs(),
+      connectionsMax: connections.max,
+    },
+  };
+  applySettings(context);
+  return context;
+}
+
+function createSettings({ admission, connections, writeBytesMax }: RedisOptions): Settings {
+  return new Settings(
+    admission.handle.dataQuota.limits,
+    new Map([
+      ["maxclients", String(connections.max)],
+      ["proto-max-bulk-len", String(valueBytesMaxOf(writeBytesMax))],
+      ["protected-mode", admission.protectedMode ? "yes" : "no"],
+    ]),
+  );
+}
+
+/** The parts that keep something for each client. */
+function createClientState(
+  { admission, clock, executor }: RedisOptions,
+  settings: Settings,
+): Pick<Services, "blocked" | "clients" | "exports" | "monitors" | "subscriptions" | "tracking"> {
+  const { handle: node, state } = admission;
+  const { changes, pause } = executor;
+  const subscriptions = new Subscriptions(changes, node, state, settings, clock);
+  executor.scriptQueries.subscribers = subscriptions;
+  executor.lookups.onMissed = (keys) => subscriptions.notifyMisses(keys);
+  const parts = {
+    subscriptions,
+    // Outside the budget, since the tracking table evicts keys instead of refusing them.
+    tracking: new Tracking(changes, node, clock, state.bytesMax / 8),
+    blocked: new BlockedClients(executor, clock),
+    exports: new Exports(node.dataReads, clock),
+    monitors: new Monitors(clock),
+  };
+  const watches = new WatchRegistry(changes, state);
+  const clients = new Clients(node.status().memberId, { ...parts, admission, pause, watches });
+  node.accessChanges.follow(() => clients.enforcePermissions());
+  return { ...parts, clients };
+}

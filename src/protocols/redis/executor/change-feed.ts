@@ -1,0 +1,69 @@
+// What a result of the data store means to those who follow it.
+
+import { emptyBytes } from "../../../base/index.ts";
+import type { DataChanges, DataResult } from "../../../node/handle.ts";
+import {
+  anyHash,
+  databasesMax,
+  discardOf,
+  type EvictedKey,
+  type ExpiredKey,
+  hashOf,
+} from "../../../state/keyspace/index.ts";
+import type { KeyEvent } from "../commands/execution.ts";
+import { RedisOutcome } from "../commands/transaction.ts";
+import type { ChangeFeed, Changes } from "./contract.ts";
+
+function eventsOfExpired({ databaseIndex, key, part }: ExpiredKey): KeyEvent[] {
+  if (databaseIndex >= databasesMax) {
+    // Not a key of Redis clients.
+    return [];
+  }
+  if (part === "key") {
+    return [{ eventClass: "x", event: "expired", key, databaseIndex }];
+  }
+  const events: KeyEvent[] = [{ eventClass: "h", event: "hexpired", key, databaseIndex }];
+  return part === "fields"
+    ? events
+    : [...events, { eventClass: "g", event: "del", key, databaseIndex }];
+}
+
+function eventsOfEvicted(evicted: readonly EvictedKey[]): KeyEvent[] {
+  return evicted
+    .filter(({ databaseIndex }) => databaseIndex < databasesMax)
+    .map((key) => ({ eventClass: "e", event: "evicted", ...key }));
+}
+
+/** Any key may have changed, and messages may have been published. */
+export function unknownChanges(): Changes {
+  const event = { eventClass: "-", event: "restore", key: emptyBytes, databaseIndex: 0 } as const;
+  const discarded = Array.from({ length: databasesMax }, (_, index) => discardOf(index, anyHash));
+  return { events: [event], messages: [], discarded, isGap: true };
+}
+
+/** Undefined if the result concerns no Redis client. */
+function changesIn(result: DataResult): Changes | undefined {
+  if (result.kind === "dataReplaced") {
+    return unknownChanges();
+  }
+  if (result.kind === "dataMaintenance") {
+    const events = [...result.expired.flatMap(eventsOfExpired), ...eventsOfEvicted(result.evicted)];
+    const discarded = events.map(({ databaseIndex, key }) => discardOf(databaseIndex, hashOf(key)));
+    return events.length === 0 ? undefined : { events, messages: [], discarded };
+  }
+  return result.kind === "operation" && result.value instanceof RedisOutcome
+    ? result.value
+    : undefined;
+}
+
+export function changeFeedOf(results: DataChanges): ChangeFeed {
+  return {
+    subscribe: (listener) =>
+      results.subscribe((result, isLate) => {
+        const changes = changesIn(result);
+        if (changes !== undefined) {
+          listener(changes, isLate);
+        }
+      }),
+  };
+}

@@ -1,0 +1,202 @@
+// ZUNIONSTORE, COPY and their kin, where they are too much work for one entry of the log
+// (docs/decisions/large-commands.md). The member makes the result in a long read, sends it to a
+// draft in parts, and has that replace the target (collections/drafts.ts).
+
+import { type Caller, system, utf8 } from "../../../../base/index.ts";
+import {
+  addToDraftCommand,
+  dropDraftCommand,
+  storeDraftCommand,
+  targetChanged,
+  versionOf,
+} from "../../commands/collections/drafts.ts";
+import type { Command, StoredResult } from "../../commands/command.ts";
+import { loggedCommands } from "../../commands/index.ts";
+import { rangesOf } from "../../commands/rights.ts";
+import { errorReplyOf } from "../../errors.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import type { CommandRunner, DataCommand, OnExecuted } from "../contract.ts";
+import { firstDenialOf } from "../gate.ts";
+import { restoreInParts } from "../large-restores.ts";
+import type { Read, StateReads } from "../state-reads.ts";
+import { partsOf } from "./result-rows.ts";
+import { runWith } from "../step-size.ts";
+
+/** Of a command whose target is changed each time. */
+const attemptsMax = 4;
+
+const partBytesMax = 512 * 1024;
+
+const cancelled = new ErrorReply(
+  "ERR the command was not begun: its client has closed the connection",
+);
+
+interface Snapshot extends StoredResult {
+  /** Of the target. */
+  readonly version: string;
+}
+
+export class LargeResults {
+  readonly #commands: Pick<CommandRunner, "run">;
+  readonly #memberStart: () => string;
+  readonly #reads: StateReads;
+  readonly #partBytesMax: number;
+  #last: Promise<unknown> = Promise.resolve();
+  #draftCount = 0;
+
+  constructor(
+    commands: Pick<CommandRunner, "run">,
+    memberStart: () => string,
+    reads: StateReads,
+    requestBytesMax: number,
+  ) {
+    this.#commands = commands;
+    this.#memberStart = memberStart;
+    this.#reads = reads;
+    this.#partBytesMax = Math.min(partBytesMax, requestBytesMax / 2);
+  }
+
+  /**
+   * Undefined for a command that stores no result. Commands take turns, since each holds its result
+   * in memory. `runWhole` sends it to the log as it is.
+   */
+  store(
+    caller: Caller,
+    command: DataCommand,
+    onExecuted: OnExecuted | undefined,
+    runWhole: () => Promise<Reply>,
+  ): Promise<Reply> | undefined {
+    const isRestore = command.name === "restore";
+    if (!isRestore && loggedCommands.get(command.name)?.result === undefined) {
+      return undefined;
+    }
+    // Those of a client that gives up and tries again would pile up. One that has begun goes on.
+    const isAbandoned = command.requester?.watchAbandonment();
+    const done = this.#last.then(async () => {
+      if (isAbandoned?.() === true) {
+        return cancelled;
+      }
+      if (isRestore) {
+        return this.#restore(caller, command, onExecuted);
+      }
+      for (let attempt = 1; ; attempt++) {
+        const reply = await this.#attempt(caller, command, onExecuted);
+        if (reply === undefined) {
+          // Its keys may have changed since it was refused.
+          return runWhole();
+        }
+        if (reply !== targetChanged || attempt === attemptsMax) {
+          return reply;
+        }
+      }
+    });
+    this.#last = done.catch(() => undefined);
+    return done;
+  }
+
+  async #restore(
+    caller: Caller,
+    command: DataCommand,
+    onExecuted: OnExecuted | undefined,
+  ): Promise<Reply> {
+    const draft = this.#newDraftName();
+    const run = runWith(async (name, args) => {
+      const [reply] = await this.#commands.run(caller, [{ ...command, name, args }], onExecuted);
+      return reply as Reply;
+    });
+    try {
+      return await restoreInParts(run, command.args, draft, this.#partBytesMax);
+    } finally {
+      // Without effect on one that has taken the place of the key.
+      this.#drop(draft).catch(errorReplyOf);
+    }
+  }
+
+  #newDraftName(): string {
+    return `${this.#memberStart()}.${++this.#draftCount}`;
+  }
+
+  /** Undefined, with nothing done, if the command has no result now. */
+  async #attempt(
+    caller: Caller,
+    command: DataCommand,
+    onExecuted: OnExecuted | undefined,
+  ): Promise<Reply | undefined> {
+    const name = this.#newDraftName();
+    let hasDraft = false;
+    try {
+      const result = await this.#read(caller, command);
+      if (result === undefined) {
+        return undefined;
+      }
+      const { target, targetIndex, version, type, event, copied } = result;
+      const send = async (step: Command, args: readonly Word[], last?: OnExecuted) => {
+        const all = [target, targetIndex, version, name, ...args];
+        const [reply] = await this.#commands.run(caller, [stepOf(command, step, all)], last);
+        if (reply instanceof ErrorReply) {
+          throw reply;
+        }
+      };
+      let [partCount, rowCount] = [0, 0];
+      for (const part of partsOf(result, this.#partBytesMax)) {
+        hasDraft = true;
+        await send(addToDraftCommand, [partCount++, type, ...part]);
+        rowCount += part.length / 2;
+      }
+      const { deadlineMs = 0, dueMs = 0, counter = 0 } = copied ?? {};
+      await send(storeDraftCommand, [partCount, ...event, deadlineMs, dueMs, counter], onExecuted);
+      hasDraft = false;
+      return copied === undefined ? rowCount / (type === "zset" ? 2 : 1) : 1;
+    } catch (error) {
+      if (error instanceof ErrorReply) {
+        return error;
+      }
+      throw error;
+    } finally {
+      if (hasDraft) {
+        // It expires if this fails.
+        this.#drop(name).catch(errorReplyOf);
+      }
+    }
+  }
+
+  async #drop(name: string): Promise<void> {
+    const drop = { databaseIndex: 0, name: dropDraftCommand.name, args: [utf8(name)] };
+    await this.#commands.run(system, [drop]);
+  }
+
+  /** Throws ErrorReply. */
+  async #read(caller: Caller, sent: DataCommand): Promise<Snapshot | undefined> {
+    const { databaseIndex, name, args } = sent;
+    const command = loggedCommands.get(name) as Command;
+    let snapshot: Snapshot | undefined;
+    const execute: Command["execute"] = (context) => {
+      const result = command.result?.(context, args);
+      snapshot = result && { version: versionOf(context, result), ...result };
+      return result?.elements ?? null;
+    };
+    const read: Read<Reply[]> = (execution) => [
+      firstDenialOf([sent]) ?? execution.runCommand(databaseIndex, { ...command, execute }, args),
+    ];
+    const ranges = rangesOf(command, databaseIndex, args);
+    const [elements = null] = await this.#reads.replies(
+      caller,
+      ranges,
+      read,
+      false,
+      undefined,
+      null,
+    );
+    if (elements instanceof ErrorReply) {
+      throw elements;
+    }
+    return snapshot && { ...snapshot, elements };
+  }
+}
+
+type Word = Uint8Array | string | number;
+
+function stepOf(command: DataCommand, { name }: Command, words: readonly Word[]): DataCommand {
+  const args = words.map((word) => (word instanceof Uint8Array ? word : utf8(String(word))));
+  return { ...command, name, args };
+}

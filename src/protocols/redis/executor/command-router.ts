@@ -1,0 +1,82 @@
+// Passes a pipeline through admission, and routes it to a local read or to the log.
+
+import type { OnReplies } from "../../../admission/index.ts";
+import { type Caller, nobody } from "../../../base/index.ts";
+import type { NodeHandle } from "../../../node/handle.ts";
+import type { Reply } from "../resp/reply.ts";
+import type { ChunkedCommands } from "./chunked/chunked-commands.ts";
+import { changesData, isAlwaysRead } from "./command-kinds.ts";
+import type { CommandReads } from "./command-reads.ts";
+import type { CommandWrites } from "./command-writes.ts";
+import type { CommandRunner, DataCommand, OnExecuted } from "./contract.ts";
+import { type Gate, noRefusals, type Refusals, withTransactions } from "./gate.ts";
+
+export class CommandRouter implements CommandRunner {
+  readonly #node: Pick<NodeHandle, "auth">;
+  readonly #gate: Gate;
+  readonly #reads: CommandReads;
+  readonly #writes: CommandWrites;
+  readonly #chunked: ChunkedCommands;
+
+  constructor(
+    node: Pick<NodeHandle, "auth">,
+    gate: Gate,
+    reads: CommandReads,
+    writes: CommandWrites,
+    chunked: ChunkedCommands,
+  ) {
+    this.#node = node;
+    this.#gate = gate;
+    this.#reads = reads;
+    this.#writes = writes;
+    this.#chunked = chunked;
+  }
+
+  replyAtOnce(command: DataCommand, caller: Caller = nobody): Reply | undefined {
+    return this.#reads.replyAtOnce(caller, command);
+  }
+
+  run(
+    caller: Caller,
+    commands: readonly DataCommand[],
+    onExecuted?: OnExecuted,
+    readsMsMax = Number.POSITIVE_INFINITY,
+    onReplies?: OnReplies<Reply>,
+  ): readonly Reply[] | Promise<readonly Reply[]> {
+    if (!this.#node.auth.enabled && commands.every(isAlwaysRead)) {
+      return this.#reads.pipeline(caller, commands, onExecuted, readsMsMax);
+    }
+    const refusals = this.#gate.refusalsOf(caller, commands);
+    const wait = this.#gate.waitFor(commands, refusals);
+    if (wait !== undefined) {
+      return wait.then(() => this.run(caller, commands, onExecuted, readsMsMax, onReplies));
+    }
+    if (refusals !== noRefusals) {
+      const all = withTransactions(commands, refusals);
+      return this.#runPermitted(caller, commands, all, onExecuted, readsMsMax);
+    }
+    return commands.some(changesData)
+      ? this.#writes.pipeline(caller, commands, this.#chunked.retry, onExecuted, onReplies)
+      : this.#reads.pipeline(caller, commands, onExecuted, readsMsMax);
+  }
+
+  /** Answers the refused commands with their errors, and executes the rest. */
+  async #runPermitted(
+    caller: Caller,
+    commands: readonly DataCommand[],
+    refusals: Refusals,
+    onExecuted: OnExecuted | undefined,
+    readsMsMax: number,
+  ): Promise<readonly Reply[]> {
+    const positions = [...commands.keys()].filter((at) => refusals[at] === undefined);
+    const permitted = positions.map((at) => commands[at] as DataCommand);
+    const onPermitted: OnExecuted | undefined =
+      onExecuted && ((at, ...rest) => onExecuted(positions[at] as number, ...rest));
+    const replies =
+      permitted.length === 0
+        ? []
+        : [...(await this.run(caller, permitted, onPermitted, readsMsMax))];
+    const answered = refusals.slice(0, positions[replies.length]);
+    return answered.map((refusal) => refusal ?? (replies.shift() as Reply));
+  }
+}

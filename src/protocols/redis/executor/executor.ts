@@ -1,0 +1,92 @@
+// Builds the executor: the parts that run Redis commands on the replicated state of a member.
+
+import { type Clock, idToHex, release03Level, type Rng, system } from "../../../base/index.ts";
+import type { LargeReplies } from "../../../net/listener/index.ts";
+import type { NodeHandle } from "../../../node/handle.ts";
+import { WaitQueueProposer } from "./wait-queue-proposer.ts";
+import type { ScriptEngine } from "../commands/scripts/script-engine.ts";
+import { Pause } from "./pause.ts";
+import { luaEngine } from "../scripting/engine.ts";
+import { ChunkedCommands } from "./chunked/chunked-commands.ts";
+import { changesData } from "./command-kinds.ts";
+import { CommandReads } from "./command-reads.ts";
+import { CommandRouter } from "./command-router.ts";
+import { CommandWrites } from "./command-writes.ts";
+import type { CommandRunner, Executor, ExecutorOptions } from "./contract.ts";
+import { Gate } from "./gate.ts";
+import { changeFeedOf } from "./change-feed.ts";
+import { keyspaceInfoOf } from "./keyspace-info.ts";
+import { LargeResults } from "./chunked/large-results.ts";
+import { Proposer } from "./proposer.ts";
+import { LookupRecorder } from "./lookup-recorder.ts";
+import { StateReads } from "./state-reads.ts";
+import { QueryAnswers } from "./query-answers.ts";
+import { ReadOnlyScripts } from "./read-only-scripts.ts";
+import { Transactions } from "./transactions.ts";
+
+export interface ExecutorLimits {
+  /** Only requests of few arguments may be larger. */
+  readonly requestBytesMax?: number;
+  /** Without it no reply waits for memory. */
+  readonly largeReplies?: LargeReplies;
+  /** Runs the scripts that only read. */
+  readonly scripts?: ScriptEngine | undefined;
+}
+
+export function createExecutor(
+  node: NodeHandle,
+  rng: Rng,
+  clock: Pick<Clock, "soon" | "after" | "monotonicMs">,
+  limits: ExecutorLimits = {},
+): Executor {
+  const { requestBytesMax = Number.POSITIVE_INFINITY, largeReplies, scripts = luaEngine } = limits;
+  const options: ExecutorOptions = {
+    streamNodeEntries: 0,
+    streamNodeBytes: 0,
+    followersMin: 0,
+    elementsAtOnceMax: 8_192,
+  };
+  let startName: string | undefined;
+  const memberStart = (): string =>
+    (startName ??= `${idToHex(node.status().memberId)}.${rng.below(2 ** 32)}`);
+  // The writes of CLIENT PAUSE must not share an entry with those of clients.
+  const pause: Pause = new Pause(clock, async (command) =>
+    changesData(command) && node.features.level >= release03Level
+      ? ((await proposer.execute(system, { commands: [command] })).replies ?? [])
+      : commands.run(system, [command]),
+  );
+  const gate = new Gate(node, options);
+  const lookups = new LookupRecorder(node.keyUsage);
+  const answers = new QueryAnswers(requestBytesMax, () => node.status().safeFollowerCount);
+  const proposer = new Proposer({
+    node,
+    rng,
+    requestBytesMax,
+    memberStart,
+    options,
+    pause,
+    gate,
+    lookups,
+    answers,
+  });
+  const state = new StateReads({ node, options, rng, scripts, lookups, largeReplies });
+  const reads = new CommandReads(node, clock, state, new ReadOnlyScripts(node, proposer, answers));
+  const writes = new CommandWrites(node, clock, proposer, requestBytesMax);
+  const run: CommandRunner["run"] = (...call) => commands.run(...call);
+  const results = new LargeResults({ run }, memberStart, state, requestBytesMax);
+  const chunked = new ChunkedCommands(reads, writes, results);
+  const commands: CommandRunner = new CommandRouter(node, gate, reads, writes, chunked);
+  return {
+    commands,
+    transactions: new Transactions(node, gate, reads, proposer),
+    changes: changeFeedOf(node.dataChanges),
+    keyspace: keyspaceInfoOf(state),
+    lookups,
+    waitQueues: new WaitQueueProposer(clock, memberStart, (request) =>
+      proposer.execute(system, request),
+    ),
+    pause,
+    options,
+    scriptQueries: answers,
+  };
+}

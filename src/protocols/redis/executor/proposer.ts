@@ -1,0 +1,202 @@
+// Sends Redis commands to the log, with all that every member must know to execute them alike.
+
+import { RenewedWrites } from "../../../admission/index.ts";
+import { type Caller, emptyBytes, isSystem, QuorateError, type Rng } from "../../../base/index.ts";
+import type { ErrorResult, NodeHandle, OperationResult } from "../../../node/handle.ts";
+import { RedisTransaction, type RedisWaiter } from "../../../wire/index.ts";
+import { aclOf } from "../commands/acl.ts";
+import { isPausable } from "../commands/client-pause.ts";
+import { Paused, type RedisOutcome, Unanswered } from "../commands/transaction.ts";
+import type { Pause } from "./pause.ts";
+import { errorReplyOf } from "../errors.ts";
+import { countedWordsWith, scriptReceivers } from "./script-receivers.ts";
+import { isJoined, isScript } from "./command-kinds.ts";
+import type { DataCommand, ExecutorOptions, Message } from "./contract.ts";
+import { firstDenialOf, type Gate, noPermission } from "./gate.ts";
+import type { LookupRecorder } from "./lookup-recorder.ts";
+import { redisTransaction } from "./operation.ts";
+import type { QueryAnswers } from "./query-answers.ts";
+import { hasTooManyWords } from "./command-cost.ts";
+
+interface Request extends Partial<RedisTransaction> {
+  readonly commands?: readonly DataCommand[];
+  readonly messages?: readonly Message[];
+}
+
+const noTransaction = RedisTransaction.create({});
+
+type OnOutcome = (outcome: RedisOutcome) => void;
+
+interface Parts {
+  readonly node: NodeHandle;
+  readonly rng: Rng;
+  readonly requestBytesMax: number;
+  readonly memberStart: () => string;
+  readonly options: Pick<ExecutorOptions, "streamNodeEntries" | "streamNodeBytes">;
+  readonly pause: Pause;
+  readonly gate: Gate;
+  readonly lookups: LookupRecorder;
+  readonly answers: QueryAnswers;
+}
+
+export class Proposer {
+  readonly #parts: Parts;
+  readonly #renewed: RenewedWrites;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#renewed = new RenewedWrites(parts.node);
+  }
+
+  /** Commands that are executed in one step. */
+  async transaction(caller: Caller, request: Omit<Request, "seed">): Promise<RedisOutcome> {
+    // What a script asks may depend on it.
+    const seed = this.#newSeed();
+    let outcome = await this.execute(caller, { seed, ...request });
+    for (let retry = 1; outcome instanceof Unanswered; retry++) {
+      const answered = await this.#parts.answers.answer(
+        request.commands ?? [],
+        outcome.queries,
+        retry,
+      );
+      outcome = await this.execute(caller, { seed, ...request, ...answered });
+    }
+    return outcome;
+  }
+
+  /** Commands of any connections. `take` hears of each part of them, in their order. */
+  async pipeline(
+    caller: Caller,
+    commands: readonly DataCommand[],
+    mayEndEarly: boolean,
+    take: OnOutcome,
+  ): Promise<void> {
+    const seed = this.#newSeed();
+    let done = 0;
+    let retry = 0;
+    const takePart: OnOutcome = (part) => {
+      done += part.replies?.length ?? 0;
+      retry = 0;
+      take(part);
+    };
+    let outcome = await this.execute(
+      caller,
+      this.#requestOf(commands, mayEndEarly, seed),
+      takePart,
+    );
+    while (outcome instanceof Unanswered) {
+      const rest = commands.slice(done);
+      const answered = await this.#parts.answers.answer(rest, outcome.queries, ++retry);
+      if (!answered.mayQuery && firstStepLength(rest) < rest.length) {
+        return this.#oneByOne(caller, rest, take);
+      }
+      const request = this.#requestOf(rest, mayEndEarly, (seed + done) >>> 0);
+      outcome = await this.execute(caller, { ...request, ...answered }, takePart);
+    }
+    take(outcome);
+  }
+
+  /** No script shall fail because others beside it ask too much. */
+  async #oneByOne(caller: Caller, commands: DataCommand[], take: OnOutcome): Promise<void> {
+    while (commands.length > 0) {
+      await this.pipeline(caller, commands.splice(0, firstStepLength(commands)), false, take);
+    }
+  }
+
+  #requestOf(commands: readonly DataCommand[], mayEndEarly: boolean, seed: number): Request {
+    const waiters: RedisWaiter[] = [];
+    const joined: number[] = [];
+    commands.forEach(({ ticket, inTransaction }, commandIndex) => {
+      if (inTransaction === "further") {
+        joined.push(commandIndex);
+      }
+      if (ticket !== undefined) {
+        waiters.push({ commandIndex, member: this.#parts.memberStart(), ticket });
+      }
+    });
+    return { commands, waiters, joined, isPipeline: commands.length > 1, mayEndEarly, seed };
+  }
+
+  #newSeed(): number {
+    return this.#parts.rng.below(0x1_0000_0000);
+  }
+
+  #forScripts({ commands = [], mayQuery = true }: Request): Request {
+    const { answers } = this.#parts;
+    const countedWords = countedWordsWith(answers.subscribers.allNameCount("patterns"));
+    return { mayQuery, countedWords, receivers: scriptReceivers(answers.subscribers, commands) };
+  }
+
+  /** One entry, once no pause holds it. If it has scripts, its outcome may be `Unanswered`. */
+  async execute(caller: Caller, request: Request, onPart?: OnOutcome): Promise<RedisOutcome> {
+    const { pause } = this.#parts;
+    for (;;) {
+      while (pause.isOn && isPausable({ ...noTransaction, ...request })) {
+        await pause.over();
+      }
+      const outcome = await this.#propose(caller, request, onPart);
+      if (!(outcome instanceof Paused)) {
+        return outcome;
+      }
+      pause.heed(outcome.state);
+      // Also where this has ended the pause: the entries that have waited for that go first.
+      await pause.forWrites();
+    }
+  }
+
+  async #propose(caller: Caller, request: Request, onPart?: OnOutcome): Promise<RedisOutcome> {
+    const { node, requestBytesMax, options, pause, gate, lookups } = this.#parts;
+    const { commands = [], seed = this.#newSeed() } = request;
+    if (hasTooManyWords(commands, requestBytesMax)) {
+      throw new QuorateError("requestTooLarge");
+    }
+    const isFull = !node.dataQuota.hasSpaceFor(0) && !node.dataQuota.isFreeingSpace;
+    const { streamNodeEntries, streamNodeBytes } = options;
+    const { lacksFollowers } = gate;
+    const own = { seed, isFull, streamNodeEntries, streamNodeBytes, lacksFollowers };
+    const transaction = {
+      ...noTransaction,
+      ...request,
+      ...own,
+      pauseNumber: pause.heededNumber,
+    };
+    const hasScripts = commands.some(isScript);
+    if (hasScripts) {
+      Object.assign(transaction, this.#forScripts(request));
+    }
+    const noted = (outcome: RedisOutcome): RedisOutcome => {
+      lookups.record(outcome.uses);
+      return outcome;
+    };
+    const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
+    const hasReturn = isSystem(caller) && request.commands?.some(({ isReturn }) => isReturn);
+    const deadlineMs = hasReturn === true ? Number.POSITIVE_INFINITY : undefined;
+    const result = await this.#renewed.run(caller, (current) => {
+      if (current.user !== "") {
+        const denial = firstDenialOf(request.commands) ?? firstDenialOf(request.messages);
+        if (denial !== undefined) {
+          throw denial;
+        }
+        const acl = aclOf(node.auth, current.user);
+        transaction.aclRules = acl && hasScripts ? acl.encoded : emptyBytes;
+      }
+      return node.operations.execute(redisTransaction, transaction, current, tell, deadlineMs);
+    });
+    return noted(outcomeOf(result));
+  }
+}
+
+/** Of the first command, or of the transaction that it begins. */
+function firstStepLength(commands: readonly DataCommand[]): number {
+  const next = commands.findIndex((command, at) => at > 0 && !isJoined(command));
+  return next < 0 ? commands.length : next;
+}
+
+function outcomeOf(result: OperationResult<RedisOutcome> | ErrorResult): RedisOutcome {
+  if (result.kind === "error") {
+    throw result.code === "permissionDenied"
+      ? noPermission
+      : errorReplyOf(new QuorateError(result.code));
+  }
+  return result.value;
+}

@@ -1,0 +1,43 @@
+// What PUBLISH answers in a script. Every member runs the script and must get the same, so the
+// counts go into the log with it. It is not known before which channels it will use: those are
+// counted that it is given, as keys or arguments. For others it must ask, and be sent again.
+
+import type { RedisCommand, RedisReceivers } from "../../../wire/index.ts";
+import { channelKey, likelyChannels } from "../commands/publishing.ts";
+import type { Subscribers } from "./contract.ts";
+
+/** Of each call. Most scripts publish nothing, so this must cost little. */
+const wordsMax = 32;
+const patternMatchesMax = 1_024;
+
+const callers: ReadonlySet<string> = new Set(["eval", "evalsha", "fcall"]);
+
+/** Of each script, while so many patterns have subscribers. */
+export function countedWordsWith(patternCount: number): number {
+  return Math.min(wordsMax, Math.floor(patternMatchesMax / patternCount));
+}
+
+/** Only channels that somebody hears, each once. */
+export function scriptReceivers(
+  subscriptions: Pick<Subscribers, "allNameCount" | "allReceivers">,
+  commands: readonly RedisCommand[],
+): RedisReceivers[] {
+  const counts = new Map<string, RedisReceivers>();
+  const patternCount = subscriptions.allNameCount("patterns");
+  for (const isSharded of [false, true]) {
+    const patterns = isSharded ? 0 : patternCount;
+    const names = patterns + subscriptions.allNameCount(isSharded ? "shardChannels" : "channels");
+    const wordCount = countedWordsWith(patterns);
+    for (const channel of names === 0 ? [] : commands.flatMap((each) => wordsOf(each, wordCount))) {
+      const count = subscriptions.allReceivers({ channel, isSharded });
+      if (count > 0) {
+        counts.set(channelKey({ channel, isSharded }), { channel, isSharded, count });
+      }
+    }
+  }
+  return [...counts.values()];
+}
+
+function wordsOf({ name, args }: RedisCommand, count: number): readonly Uint8Array[] {
+  return callers.has(name) ? likelyChannels(args, count) : [];
+}

@@ -1,0 +1,94 @@
+// Redis' protocol as a door of the client port. On a shared address it takes connections that begin
+// with an array, as every client library sends, or with the plain line of a health check. On an
+// address of its own it takes everything.
+
+import type { Socket } from "node:net";
+import type { ProtocolDoor, UnreadWatch } from "../../net/listener/index.ts";
+import { clientQuestions } from "./admin/clients/other-clients.ts";
+import { answererOf } from "./admin/clients/other-members.ts";
+import { pauseQuestion } from "./admin/clients/pause-commands.ts";
+import { listenersQuestion } from "./admin/cluster/member-listeners.ts";
+import type { Context } from "./admin/command.ts";
+import { idleQuestion } from "./admin/key-use.ts";
+import type { Services } from "./admin/services.ts";
+import { latin1 } from "./commands/arguments/arguments.ts";
+import { Connection } from "./connection/connection.ts";
+import { PipelineFlowControl } from "./connection/flow-control.ts";
+import { createServices, type RedisOptions } from "./create-services.ts";
+
+const star = 0x2a;
+
+/** How health checks begin, in any case. None is a command of Memcached but its `quit`. */
+const checkCommands = ["PING", "AUTH", "INFO", "ROLE", "QUIT"];
+const checkLineBytesMax = 4_096;
+
+/** Undefined while more bytes are needed to tell. */
+function isHealthCheck(head: Uint8Array): boolean | undefined {
+  const start = latin1(head.subarray(0, 5)).replace(/[\r\n]/, " ");
+  const isCheck = checkCommands.some((name) => `${name} `.startsWith(start.toUpperCase()));
+  if (!isCheck || start.startsWith("q")) {
+    return false;
+  }
+  const end = head.subarray(0, checkLineBytesMax).indexOf(0x0a);
+  if (end < 0) {
+    return head.length < checkLineBytesMax ? undefined : false;
+  }
+  // A page may choose any method for a request to its own origin.
+  return !/ HTTP\/\d\.\d\r?$/.test(latin1(head.subarray(0, end)));
+}
+
+export class RedisDoor implements ProtocolDoor {
+  readonly hasSilentClients = true;
+  readonly #services: Context;
+  readonly #flow: PipelineFlowControl;
+  readonly #connections = new Set<Connection>();
+  #onEmpty: (() => void) | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(options: RedisOptions) {
+    const services = createServices(options);
+    this.#services = services;
+    this.#flow = new PipelineFlowControl(options.clock, options.registry);
+    const questions = [...clientQuestions, idleQuestion, listenersQuestion, pauseQuestion];
+    services.node.peers.answerer = answererOf<Services>(services, questions);
+  }
+
+  speaks(head: Uint8Array): boolean | undefined {
+    return head[0] === star || isHealthCheck(head);
+  }
+
+  accept(socket: Socket, unread: UnreadWatch): void {
+    const connection = new Connection(socket, unread.watch(socket), this.#services, this.#flow);
+    this.#connections.add(connection);
+    this.#services.samples.start();
+    this.#services.outage.start();
+    socket.once("close", () => {
+      this.#connections.delete(connection);
+      if (this.#connections.size === 0) {
+        this.#onEmpty?.();
+      }
+    });
+  }
+
+  /** Answers what is under way, and takes no further requests. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    for (const connection of this.#connections) {
+      connection.end();
+    }
+    this.#services.subscriptions.stop();
+    this.#services.failovers.stop();
+    this.#services.samples.stop();
+    this.#services.outage.stop();
+    this.#services.executor.pause.stop();
+    if (this.#connections.size > 0) {
+      await new Promise<void>((resolve) => {
+        this.#onEmpty = resolve;
+      });
+    }
+  }
+}

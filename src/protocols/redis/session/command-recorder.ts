@@ -1,0 +1,154 @@
+// Records each command for /metrics, INFO, SLOWLOG, LATENCY and ACL LOG.
+
+import type { Clock } from "../../../base/index.ts";
+import type { Monitors } from "./monitors.ts";
+import type { MissingRight } from "../commands/acl-denial.ts";
+import { commands } from "../commands/index.ts";
+import type { CalledCommands } from "../commands/scripts/called-commands.ts";
+import { calledNameOf } from "../commands/subcommands.ts";
+import type { OnExecuted } from "../executor/contract.ts";
+import { ErrorReply } from "../resp/reply.ts";
+import type { CommandMetrics } from "../statistics/command-metrics.ts";
+import type { LatencyMonitor } from "../statistics/latency-monitor.ts";
+import type { SlowLog } from "../statistics/slow-log.ts";
+import type { Statistics } from "../statistics/statistics.ts";
+import type { Outage } from "./outage.ts";
+import type { Session } from "./session.ts";
+
+export interface SentCommand {
+  readonly name: string;
+  /** Without the name. */
+  readonly args: readonly Uint8Array[];
+  readonly typedName?: Uint8Array | undefined;
+}
+
+export interface DenialListener {
+  /** Called with every error that a client gets. */
+  onError(session: Session, sent: SentCommand, error: ErrorReply): void;
+  onMissing(session: Session, missing: MissingRight, context: "lua"): void;
+}
+
+interface Parts {
+  readonly clock: Pick<Clock, "wallMs">;
+  readonly metrics: CommandMetrics;
+  readonly statistics: Statistics;
+  readonly slowLog: SlowLog;
+  readonly latency: LatencyMonitor;
+  readonly denials: DenialListener;
+  readonly monitors: Pick<Monitors, "tellCalled">;
+  readonly outage: Pick<Outage, "noteFailure">;
+}
+
+/** Collects what scripts call while the commands of one batch are executed. */
+export class ScriptCalls {
+  /** By the position of the command; a read may run several times. */
+  readonly called = new Map<number, CalledCommands | undefined>();
+
+  /** Wraps `next`. */
+  observe(next: OnExecuted | undefined): OnExecuted {
+    return (at, changes, index, called) => {
+      this.called.set(at, called);
+      next?.(at, changes, index, called);
+    };
+  }
+}
+
+export class CommandRecorder {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** `name` is that of a command that exists. */
+  started(name: string): void {
+    this.#parts.metrics.started(name);
+  }
+
+  /**
+   * `count` commands like `sent` took `elapsedMs` each. That includes the commit of a write, and
+   * the time for which a command was blocked.
+   */
+  answered(
+    session: Session,
+    sent: SentCommand,
+    answer: unknown,
+    elapsedMs: number,
+    count = 1,
+  ): void {
+    const { name } = sent;
+    const { metrics, statistics, slowLog, latency, denials, outage } = this.#parts;
+    metrics.ended(name, answer, elapsedMs, count);
+    statistics.byCommand.ended(countedNameOf(session, sent), answer, elapsedMs, count);
+    if (answer instanceof ErrorReply) {
+      statistics.erred(answer.code);
+      denials.onError(session, sent, answer);
+      session.isSentAway ||= outage.noteFailure(elapsedMs);
+    }
+    if (slowLog.wants(name, elapsedMs * 1_000) || latency.wants(elapsedMs)) {
+      this.#recordSlow(session, sent, elapsedMs);
+    }
+  }
+
+  /** It was not executed. `name` is undefined for an unknown command. */
+  refused(session: Session, name: string | undefined, error: unknown): void {
+    const { denials, metrics, statistics } = this.#parts;
+    if (name !== undefined) {
+      metrics.ended(name, error, 0, 1);
+      statistics.byCommand.rejected(name);
+    }
+    if (error instanceof ErrorReply) {
+      statistics.erred(error.code);
+      denials.onError(session, { name: name ?? "", args: [] }, error);
+    }
+  }
+
+  calledByScripts(session: Session, calls: ScriptCalls): void {
+    const { denials, statistics, monitors } = this.#parts;
+    for (const called of calls.called.values()) {
+      // Commands of several clients may have shared an entry of the log.
+      if (called === undefined || called.isRecorded) {
+        continue;
+      }
+      called.isRecorded = true;
+      for (const [name, counts] of called.counts) {
+        statistics.byCommand.calledByScript(name, counts);
+      }
+      for (const [code, count] of called.errors) {
+        statistics.erred(code, count);
+      }
+      called.denied.forEach((missing) => denials.onMissing(session, missing, "lua"));
+      monitors.tellCalled(called.lines);
+    }
+  }
+
+  #recordSlow(session: Session, { name, args, typedName }: SentCommand, elapsedMs: number): void {
+    const { clock, slowLog, latency } = this.#parts;
+    const isBlocking = commands.get(name)?.flags.includes("blocking") === true;
+    const workMs = isBlocking ? 0 : elapsedMs;
+    // The commands of a transaction are recorded one by one.
+    if (name !== "exec" && slowLog.wants(name, workMs * 1_000)) {
+      slowLog.add({
+        name,
+        typedName,
+        args,
+        seconds: Math.floor(clock.wallMs() / 1_000),
+        microseconds: workMs * 1_000,
+        address: session.link.address,
+        clientName: session.name,
+      });
+    }
+    if (latency.wants(workMs)) {
+      latency.add("command", workMs, Math.floor(clock.wallMs() / 1_000));
+    }
+  }
+}
+
+/** With that of the subcommand. */
+function countedNameOf({ lastCommand }: Session, { name, args }: SentCommand): string {
+  const onData = commands.get(name);
+  if (onData !== undefined) {
+    return calledNameOf(onData, args);
+  }
+  return lastCommand.startsWith(name) && lastCommand[name.length] === "|" ? lastCommand : name;
+}

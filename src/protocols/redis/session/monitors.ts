@@ -1,0 +1,81 @@
+// MONITOR: connections that see every command of this member's Redis clients as it comes in.
+// Those of a transaction are shown when it is executed.
+
+import { type Clock, utf8 } from "../../../base/index.ts";
+import { categoriesOf, fullNameOf } from "../commands/categories.ts";
+import type { CalledLine } from "../commands/scripts/called-commands.ts";
+import type { Session } from "./session.ts";
+import { shownArguments } from "../statistics/shown-arguments.ts";
+
+/** Of an argument, bytes. */
+const shownBytesMax = 1_024;
+
+export class Monitors {
+  readonly #sessions = new Set<Session>();
+  readonly #clock: Pick<Clock, "wallMs">;
+
+  constructor(clock: Pick<Clock, "wallMs">) {
+    this.#clock = clock;
+  }
+
+  get isEmpty(): boolean {
+    return this.#sessions.size === 0;
+  }
+
+  has(session: Session): boolean {
+    return this.#sessions.has(session);
+  }
+
+  add(session: Session): void {
+    this.#sessions.add(session);
+  }
+
+  remove(session: Session): void {
+    this.#sessions.delete(session);
+  }
+
+  /** As in Redis, administration is not shown. `typedName` is as the client wrote it. */
+  tell({ link }: Session, line: CalledLine, typedName: Uint8Array = utf8(line.name)): void {
+    const { databaseIndex, name, args } = line;
+    if (!categoriesOf(fullNameOf(name, args)).includes("admin")) {
+      const words = [typedName, ...shownArguments(name, args)];
+      this.#send(`${databaseIndex} ${link.address}`, words);
+    }
+  }
+
+  /** What EXEC executes, which is nothing if it is aborted, and then EXEC itself. */
+  tellTransaction(session: Session, executed: readonly CalledLine[]): void {
+    if (!this.isEmpty) {
+      executed.forEach((line) => this.tell(session, line));
+      this.tell(session, { databaseIndex: session.databaseIndex, name: "exec", args: [] });
+    }
+  }
+
+  /** What a script has called. */
+  tellCalled(lines: readonly CalledLine[]): void {
+    for (const { databaseIndex, name, args } of this.isEmpty ? [] : lines) {
+      this.#send(`${databaseIndex} lua`, [utf8(name), ...args]);
+    }
+  }
+
+  #send(origin: string, words: readonly Uint8Array[]): void {
+    const seconds = (this.#clock.wallMs() / 1_000).toFixed(6);
+    const line = `+${seconds} [${origin}] ${words.map(quoted).join(" ")}\r\n`;
+    // All monitors share it while they have not read it.
+    const encoded = Buffer.from(line, "latin1");
+    for (const monitor of this.#sessions) {
+      monitor.link.send(encoded);
+    }
+  }
+}
+
+/** In quotes, with escapes for what is not printable. */
+function quoted(bytes: Uint8Array): string {
+  const text = Buffer.from(bytes.subarray(0, shownBytesMax)).toString("latin1");
+  const escaped = text.replace(/["\\]|[^\x20-\x7e]/g, (character) =>
+    character === '"' || character === "\\"
+      ? `\\${character}`
+      : `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
+  );
+  return `"${escaped}"`;
+}

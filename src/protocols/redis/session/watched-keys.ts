@@ -1,0 +1,249 @@
+// WATCH: the keys that must not change before EXEC.
+//
+// Whether a key has changed is told by its revision. A key that does not exist has none, and it may
+// be made and deleted again. So the member hears of all keys that are made, and notes those that a
+// client has found missing.
+
+import type { StateBudget, StateOwner } from "../../../admission/index.ts";
+import { totalLength } from "../../../base/index.ts";
+import { latin1 } from "../commands/arguments/arguments.ts";
+import type { ChangeFeed, Changes, WatchedKey } from "../executor/contract.ts";
+import { NameMap } from "../name-map.ts";
+import { ErrorReply } from "../resp/reply.ts";
+import { DatabaseSwaps } from "./database-swaps.ts";
+
+/**
+ * Of one client: EXEC checks all in one step. A key counts twice, as bytes and as a name.
+ * @limit redis: Memory of a client's watched keys, about 120,000 short ones. `WATCH` fails, and
+ * `EXEC` does nothing.
+ */
+const memoryBytesMax = 80 * 1024 * 1024;
+const keyOverheadBytes = 650;
+
+function nameOf(databaseIndex: number, key: Uint8Array): string {
+  return `${databaseIndex} ${latin1(key)}`;
+}
+
+function isSame(seen: WatchedKey, found: WatchedKey): boolean {
+  const { revision, spaceMark } = seen;
+  return found.revision === revision && (revision === 0 || found.spaceMark === spaceMark);
+}
+
+/** Follows the changes that WATCH cannot find by the revision of a key. */
+export class WatchRegistry {
+  readonly #missing: MissingKeys;
+  readonly #swaps = new DatabaseSwaps();
+  readonly #budget: StateBudget;
+
+  constructor(changes: ChangeFeed, budget: StateBudget) {
+    this.#missing = new MissingKeys(changes);
+    this.#budget = budget;
+    changes.subscribe(({ events }) => {
+      for (const event of events) {
+        if (event.eventClass === "-") {
+          this.#swaps.hear(event);
+        }
+      }
+    });
+  }
+
+  open(owner: StateOwner): WatchedKeys {
+    return new WatchedKeys(this.#missing, this.#swaps, this.#budget, owner);
+  }
+}
+
+/** What all clients of a member have found missing. */
+export class MissingKeys {
+  readonly #changes: ChangeFeed;
+  /** By the name of the key. */
+  readonly #clients = new NameMap<Set<WatchedKeys>>();
+  #stopFollowing: (() => void) | undefined;
+
+  constructor(changes: ChangeFeed) {
+    this.#changes = changes;
+  }
+
+  add(name: string, client: WatchedKeys): void {
+    const clients = this.#clients.get(name) ?? new Set();
+    this.#clients.set(name, clients.add(client));
+    this.#stopFollowing ??= this.#changes.subscribe((changes) => this.#onChanges(changes));
+  }
+
+  delete(name: string, client: WatchedKeys): void {
+    const clients = this.#clients.get(name);
+    clients?.delete(client);
+    if (clients?.size === 0) {
+      this.#clients.delete(name);
+    }
+    if (this.#clients.size === 0) {
+      this.#stopFollowing?.();
+      this.#stopFollowing = undefined;
+    }
+  }
+
+  #onChanges({ events }: Changes): void {
+    for (const { eventClass, event, databaseIndex, key } of events) {
+      if (eventClass === "n") {
+        const name = nameOf(databaseIndex, key);
+        this.#clients.get(name)?.forEach((client) => client.made(name));
+      } else if (eventClass === "-" && event === "restore") {
+        // The member got the whole state, and not what had changes.
+        this.#clients.forEach((clients, name) => clients.forEach((client) => client.made(name)));
+      }
+    }
+  }
+}
+
+/** Of one client. */
+export class WatchedKeys {
+  readonly #missing: MissingKeys;
+  readonly #swaps: DatabaseSwaps;
+  readonly #budget: StateBudget;
+  readonly #owner: StateOwner;
+  /** For each database with watched keys, the number of swaps at the first look. */
+  readonly #swapCounts = new Map<number, number>();
+  readonly #seen = new Map<string, WatchedKey>();
+  /** Names of keys that are missing or being looked at: the member tells when they are made. */
+  readonly #awaited = new Set<string>();
+  /** Of these, those that were made, though they may be gone again. */
+  readonly #made = new Set<string>();
+  #memoryBytes = 0;
+  /** The client may have sent EXEC before it reads the refusal. */
+  #hasRefused = false;
+
+  constructor(missing: MissingKeys, swaps: DatabaseSwaps, budget: StateBudget, owner: StateOwner) {
+    this.#budget = budget;
+    this.#owner = owner;
+    this.#missing = missing;
+    this.#swaps = swaps;
+  }
+
+  /** As they were seen first. */
+  get all(): readonly WatchedKey[] {
+    return [...this.#seen.values()];
+  }
+
+  get size(): number {
+    return this.#seen.size;
+  }
+
+  get isEmpty(): boolean {
+    return this.#seen.size === 0 && !this.#hasRefused;
+  }
+
+  /** A key was missing and has been made since, or it cannot be told whether one has changed. */
+  get isBroken(): boolean {
+    for (const [index, count] of this.#swapCounts) {
+      if (this.#swaps.isSwapUndoneSince(index, count)) {
+        return true;
+      }
+    }
+    return this.#made.size > 0 || this.#hasRefused;
+  }
+
+  /** Databases that have been swapped for others. That may be undone before the log has EXEC. */
+  get swapped(): readonly number[] {
+    return [...this.#swapCounts]
+      .filter(([index, count]) => this.#swaps.isSwappedSince(index, count))
+      .map(([index]) => index);
+  }
+
+  /** Looks at the keys of these databases again. */
+  async haveChangedIn(
+    databases: readonly number[],
+    look: (databaseIndex: number, keys: readonly Uint8Array[]) => Promise<readonly WatchedKey[]>,
+  ): Promise<boolean> {
+    for (const index of databases) {
+      const seen = this.all.filter(({ databaseIndex }) => databaseIndex === index);
+      const found = await look(
+        index,
+        seen.map(({ key }) => key),
+      );
+      if (!seen.every((key, at) => isSame(key, found[at] as WatchedKey))) {
+        return true;
+      }
+    }
+    return this.isBroken;
+  }
+
+  /** Some keys were missing, and none of them has been made since. */
+  readonly areStillMissing = (): boolean => this.#awaited.size > 0 && !this.isBroken;
+
+  made(name: string): void {
+    this.#made.add(name);
+  }
+
+  /** What is watched already stays as it was seen first. `look` tells how the others are. */
+  async add(
+    databaseIndex: number,
+    keys: readonly Uint8Array[],
+    look: (keys: readonly Uint8Array[], onLook: () => void) => Promise<readonly WatchedKey[]>,
+  ): Promise<void> {
+    const unseen = new Map(
+      keys
+        .map((key) => [nameOf(databaseIndex, key), new Uint8Array(key)] as const)
+        .filter(([name]) => !this.#seen.has(name)),
+    );
+    const addedBytes = 2 * totalLength([...unseen.values()]) + unseen.size * keyOverheadBytes;
+    if (
+      this.#memoryBytes + addedBytes > memoryBytesMax ||
+      !this.#budget.hasRoomFor(this.#owner, addedBytes)
+    ) {
+      this.#hasRefused = true;
+      throw new ErrorReply("ERR too many watched keys");
+    }
+    this.#count(addedBytes);
+    // Before the look, so that nothing is made unheard after it.
+    unseen.forEach((_, name) => this.#await(name));
+    try {
+      // What the member has applied to catch up was before the look.
+      let swapCount = this.#swaps.count;
+      const found = await look([...unseen.values()], () => {
+        unseen.forEach((_, name) => this.#made.delete(name));
+        swapCount = this.#swaps.count;
+      });
+      this.#swapCounts.set(databaseIndex, this.#swapCounts.get(databaseIndex) ?? swapCount);
+      found.forEach((key) => this.#see(key));
+    } catch (error) {
+      unseen.forEach((_, name) => this.#forget(name));
+      // Nothing if the client has gone meanwhile.
+      this.#count(-Math.min(addedBytes, this.#memoryBytes));
+      throw error;
+    }
+  }
+
+  #count(bytes: number): void {
+    this.#memoryBytes += bytes;
+    this.#budget.add(this.#owner, bytes);
+  }
+
+  #see(key: WatchedKey): void {
+    const name = nameOf(key.databaseIndex, key.key);
+    // Unless the client has gone meanwhile.
+    if (this.#awaited.has(name)) {
+      this.#seen.set(name, key);
+      if (key.revision !== 0) {
+        this.#forget(name);
+      }
+    }
+  }
+
+  #await(name: string): void {
+    this.#awaited.add(name);
+    this.#missing.add(name, this);
+  }
+
+  #forget(name: string): void {
+    this.#awaited.delete(name);
+    this.#made.delete(name);
+    this.#missing.delete(name, this);
+  }
+
+  clear(): void {
+    this.#count(-this.#memoryBytes);
+    this.#hasRefused = false;
+    this.#seen.clear();
+    this.#swapCounts.clear();
+    this.#awaited.forEach((name) => this.#forget(name));
+  }
+}
