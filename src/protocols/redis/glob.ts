@@ -1,8 +1,7 @@
-// Patterns as Redis has them, for keys and channels: `*`, `?`, `[a-c]`, `[^x]`, and `\` before a
-// character that means itself.
+// Redis' glob patterns for keys and channels: `*`, `?`, `[a-c]`, `[^x]`, and `\` as an escape.
 //
-// All ways to match are followed at the same time, as bits of a number (or of several, for a
-// pattern of more than 31 characters). So no pattern takes longer than its length times that of the
+// Matching simulates an NFA whose states are the bits of a number (or of several, for a pattern of
+// more than 31 characters). So no match takes longer than the pattern's length times that of the
 // text.
 
 import type { Work } from "../../state/keyspace/index.ts";
@@ -10,8 +9,8 @@ import { ErrorReply } from "./resp/reply.ts";
 
 type Range = readonly [first: number, last: number];
 
-/** What may stand at one place of the text: one byte, or some. */
-type Place = number | { readonly ranges: readonly Range[]; readonly isNegated: boolean };
+/** What one position of the pattern accepts: a byte, or a class of them. */
+type Position = number | { readonly ranges: readonly Range[]; readonly isNegated: boolean };
 
 const star = 0x2a;
 const questionMark = 0x3f;
@@ -21,15 +20,15 @@ const bracketClose = 0x5d;
 const caret = 0x5e;
 const hyphen = 0x2d;
 
-/** For each byte of a pattern: its place is noted for up to 256 values. */
+/** Work units for each byte of a pattern, which is entered in a table of 256 values. */
 const stepsPerPatternByte = 128;
 /** Of `#reached`, for a byte of the text. */
 const wordsPerStep = 4;
 
-const anyByte: Place = { ranges: [], isNegated: true };
+const anyByte: Position = { ranges: [], isNegated: true };
 
 /**
- * Of a pattern whose work nobody counts: it takes 32 times as much memory, on every member.
+ * For patterns whose work is not metered: the tables take 32 times as much, on every member.
  * @limit redis: Length of a pattern of `PSUBSCRIBE`, `PUBSUB` or `CONFIG GET`. The command fails.
  */
 const patternBytesMax = 4_096;
@@ -44,16 +43,16 @@ export function checkPatternLength({ length }: Uint8Array): void {
 export class Glob {
   /** What the pattern matches when that is one text only. */
   readonly literal: Uint8Array | undefined;
-  readonly #places: Place[] = [];
-  /** How many places at the beginning have one byte each, with no star before them. */
+  readonly #positions: Position[] = [];
+  /** The length of the literal prefix. */
   readonly #prefixLength: number;
-  /** Nothing but stars stand behind those, as in most patterns. */
+  /** Only stars follow the prefix, as in most patterns. */
   readonly #isPrefix: boolean;
-  /** Bit n: a star stands before place n. */
+  /** Bit n: a star stands before position n. */
   readonly #stars: Int32Array;
-  /** Bit n: the places before n match what was read of the text. */
+  /** Bit n: the positions before n match the text so far. */
   readonly #reached: Int32Array;
-  /** For each byte, at which places it may stand. */
+  /** For each byte, the positions that accept it. */
   #accepted: Int32Array | undefined;
   readonly #work: Work | undefined;
 
@@ -65,38 +64,40 @@ export class Glob {
     for (let at = 0; at < pattern.length; at++) {
       const byte = pattern[at] as number;
       if (byte === star) {
-        stars.add(this.#places.length);
+        stars.add(this.#positions.length);
       } else if (byte === questionMark) {
-        this.#places.push(anyByte);
+        this.#positions.push(anyByte);
       } else if (byte === bracketOpen) {
-        const { place, end } = parseClass(pattern, at + 1);
-        this.#places.push(place);
+        const { position, end } = parseClass(pattern, at + 1);
+        this.#positions.push(position);
         at = end;
       } else {
         at += byte === backslash && at + 1 < pattern.length ? 1 : 0;
-        this.#places.push(pattern[at] as number);
+        this.#positions.push(pattern[at] as number);
       }
     }
-    const words = (this.#places.length >>> 5) + 1;
+    const words = (this.#positions.length >>> 5) + 1;
     this.#stars = new Int32Array(words);
-    stars.forEach((place) => setBit(this.#stars, place));
+    stars.forEach((position) => setBit(this.#stars, position));
     this.#reached = new Int32Array(words);
-    const open = this.#places.findIndex((place, at) => typeof place !== "number" || stars.has(at));
-    this.#prefixLength = open < 0 ? this.#places.length : open;
+    const open = this.#positions.findIndex(
+      (position, at) => typeof position !== "number" || stars.has(at),
+    );
+    this.#prefixLength = open < 0 ? this.#positions.length : open;
     this.#isPrefix = open < 0 && stars.size > 0;
     this.literal =
-      open < 0 && stars.size === 0 ? Uint8Array.from(this.#places as number[]) : undefined;
+      open < 0 && stars.size === 0 ? Uint8Array.from(this.#positions as number[]) : undefined;
   }
 
   /** The runs of plain bytes, each of which stands in every text that matches. */
   literals(): Uint8Array[] {
     const runs: number[][] = [[]];
-    this.#places.forEach((place, at) => {
-      if (typeof place !== "number" || hasBit(this.#stars, at)) {
+    this.#positions.forEach((position, at) => {
+      if (typeof position !== "number" || hasBit(this.#stars, at)) {
         runs.push([]);
       }
-      if (typeof place === "number") {
-        runs.at(-1)?.push(place);
+      if (typeof position === "number") {
+        runs.at(-1)?.push(position);
       }
     });
     return runs.filter((run) => run.length > 0).map((run) => Uint8Array.from(run));
@@ -112,36 +113,36 @@ export class Glob {
     end: number,
     work: Work | undefined = this.#work,
   ): boolean {
-    const places = this.#places.length;
+    const positions = this.#positions.length;
     const length = end - start;
-    if (length < places) {
+    if (length < positions) {
       return false;
     }
     work?.spend(Math.floor((length * this.#reached.length) / wordsPerStep));
     for (let at = 0; at < this.#prefixLength; at++) {
-      if (text[start + at] !== this.#places[at]) {
+      if (text[start + at] !== this.#positions[at]) {
         return false;
       }
     }
-    if (this.#prefixLength === places) {
-      return this.#isPrefix || length === places;
+    if (this.#prefixLength === positions) {
+      return this.#isPrefix || length === positions;
     }
     const reached = this.#reached.fill(0);
     setBit(reached, this.#prefixLength);
     for (let at = start + this.#prefixLength; at < end; at++) {
-      if (hasBit(this.#stars, places) && hasBit(reached, places)) {
+      if (hasBit(this.#stars, positions) && hasBit(reached, positions)) {
         return true;
       }
-      if (!this.#step(text[at] as number)) {
+      if (!this.#advance(text[at] as number)) {
         return false;
       }
     }
-    return hasBit(reached, places);
+    return hasBit(reached, positions);
   }
 
   /** Returns whether the text can still match. */
-  #step(byte: number): boolean {
-    this.#accepted ??= acceptedBytes(this.#places, this.#reached.length);
+  #advance(byte: number): boolean {
+    this.#accepted ??= acceptedBytes(this.#positions, this.#reached.length);
     const words = this.#reached.length;
     let carried = 0;
     let any = 0;
@@ -158,7 +159,7 @@ export class Glob {
 }
 
 /** The class whose first character stands at `from`; `end` is where its bracket closes. */
-function parseClass(pattern: Uint8Array, from: number): { place: Place; end: number } {
+function parseClass(pattern: Uint8Array, from: number): { position: Position; end: number } {
   const isNegated = pattern[from] === caret;
   const ranges: Range[] = [];
   let at = isNegated ? from + 1 : from;
@@ -175,21 +176,21 @@ function parseClass(pattern: Uint8Array, from: number): { place: Place; end: num
       ranges.push([first, first]);
     }
   }
-  return { place: { ranges, isNegated }, end: at };
+  return { position: { ranges, isNegated }, end: at };
 }
 
-function acceptedBytes(places: readonly Place[], words: number): Int32Array {
+function acceptedBytes(positions: readonly Position[], words: number): Int32Array {
   const accepted = new Int32Array(256 * words);
   const isInClass = new Uint8Array(256);
-  places.forEach((place, at) => {
-    if (typeof place === "number") {
-      setBit(accepted, place * words * 32 + at);
+  positions.forEach((position, at) => {
+    if (typeof position === "number") {
+      setBit(accepted, position * words * 32 + at);
       return;
     }
     isInClass.fill(0);
-    place.ranges.forEach(([first, last]) => isInClass.fill(1, first, last + 1));
+    position.ranges.forEach(([first, last]) => isInClass.fill(1, first, last + 1));
     for (let byte = 0; byte < 256; byte++) {
-      if ((isInClass[byte] === 1) !== place.isNegated) {
+      if ((isInClass[byte] === 1) !== position.isNegated) {
         setBit(accepted, byte * words * 32 + at);
       }
     }

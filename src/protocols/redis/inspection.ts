@@ -1,5 +1,5 @@
-// Shows the data of Redis clients to people: which keys there are, and what they hold. It runs the
-// commands that a client would send, with the rights of whoever looks, and only commands that read.
+// Lists Redis keys and their values for the dashboard. It runs the read-only commands that a client
+// would send, with the permissions of the dashboard's user.
 
 import { type Caller, fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
 import type { CommandRunner, DataCommand } from "./executor/contract.ts";
@@ -10,13 +10,13 @@ export interface InspectedKey {
   readonly name: Uint8Array;
   /** "string", "hash", "list", "set", "zset" or "stream". */
   readonly type: string;
-  /** Undefined for a key that stays. */
+  /** Undefined for a key without expiry. */
   readonly expiresInMs: number | undefined;
 }
 
 export interface InspectedKeys {
   readonly keys: readonly InspectedKey[];
-  /** Where to go on; undefined at the end. */
+  /** The cursor of the next page; undefined at the end. */
   readonly next: string | undefined;
 }
 
@@ -33,16 +33,16 @@ export interface InspectedValue extends Omit<InspectedKey, "name"> {
 
 const databaseCount = 16;
 const keysPerScan = 1_000;
-/** A pattern that fits few keys is tried on so many before the answer. */
+/** Bounds the search for a pattern that matches few keys. */
 const scansMax = 20;
 const rowsMax = 200;
 const stringBytesMax = 64 * 1024;
 const firstCursor = "0";
 
-type Ask = (name: string, ...args: readonly (string | Uint8Array)[]) => DataCommand;
+type MakeCommand = (name: string, ...args: readonly (string | Uint8Array)[]) => DataCommand;
 
 export class Inspection {
-  /** Their durations tell nothing of the member's speed. */
+  /** Blocking commands, whose durations say nothing of the member's speed. */
   readonly waitingCommands = waitingCommands;
   readonly #commands: Pick<CommandRunner, "run">;
 
@@ -100,12 +100,12 @@ export class Inspection {
     const ask = command(databaseIndex);
     const [typeReply, timeReply] = await this.#run(caller, [ask("type", key), ask("pttl", key)]);
     const type = textOf(typeReply);
-    const reading = readings[type]?.(ask, key, after);
-    if (reading === undefined) {
+    const reader = readers[type]?.(ask, key, after);
+    if (reader === undefined) {
       return undefined;
     }
-    const [size, content] = await this.#run(caller, [reading.size, reading.content]);
-    const { rows, next } = reading.take(content as Reply);
+    const [size, content] = await this.#run(caller, [reader.size, reader.content]);
+    const { rows, next } = reader.parse(content as Reply);
     return { type, expiresInMs: expiryOf(timeReply), size: Number(size), rows, next };
   }
 
@@ -120,7 +120,7 @@ export class Inspection {
   }
 }
 
-function command(databaseIndex: number): Ask {
+function command(databaseIndex: number): MakeCommand {
   return (name, ...args) => ({
     databaseIndex,
     name,
@@ -133,23 +133,25 @@ function expiryOf(reply: Reply | undefined): number | undefined {
   return milliseconds < 0 ? undefined : milliseconds;
 }
 
-interface Taken {
+interface Page {
   readonly rows: InspectedValue["rows"];
   readonly next: string | undefined;
 }
 
 /** How a type is read. */
-interface Reading {
+interface TypeReader {
   readonly size: DataCommand;
   readonly content: DataCommand;
-  readonly take: (reply: Reply) => Taken;
+  readonly parse: (reply: Reply) => Page;
 }
 
-const readings: Readonly<Record<string, (ask: Ask, key: Uint8Array, after: string) => Reading>> = {
+const readers: Readonly<
+  Record<string, (ask: MakeCommand, key: Uint8Array, after: string) => TypeReader>
+> = {
   string: (ask, key) => ({
     size: ask("strlen", key),
     content: ask("getrange", key, "0", String(stringBytesMax - 1)),
-    take: (reply) => ({ rows: [[reply as Uint8Array]], next: undefined }),
+    parse: (reply) => ({ rows: [[reply as Uint8Array]], next: undefined }),
   }),
   hash: (ask, key, after) => scanned(ask("hlen", key), ask, "hscan", key, after, 2),
   set: (ask, key, after) => scanned(ask("scard", key), ask, "sscan", key, after, 1),
@@ -160,7 +162,7 @@ const readings: Readonly<Record<string, (ask: Ask, key: Uint8Array, after: strin
   stream: (ask, key, after) => ({
     size: ask("xlen", key),
     content: ask("xrevrange", key, after === "" ? "+" : `(${after}`, "-", "COUNT", String(rowsMax)),
-    take: (reply) => {
+    parse: (reply) => {
       const entries = reply as readonly (readonly [Uint8Array, readonly Uint8Array[]])[];
       const last = entries.length < rowsMax ? undefined : entries.at(-1)?.[0];
       return {
@@ -174,17 +176,17 @@ const readings: Readonly<Record<string, (ask: Ask, key: Uint8Array, after: strin
 /** Elements without an order, by a cursor; `width` of them belong together. */
 function scanned(
   size: DataCommand,
-  ask: Ask,
+  ask: MakeCommand,
   name: string,
   key: Uint8Array,
   after: string,
   width: number,
-): Reading {
+): TypeReader {
   const cursor = after === "" ? firstCursor : after;
   return {
     size,
     content: ask(name, key, cursor, "COUNT", String(rowsMax)),
-    take: (reply) => {
+    parse: (reply) => {
       const [next, items] = reply as readonly [Uint8Array, readonly Uint8Array[]];
       const cursorNext = fromUtf8(next);
       return {
@@ -195,17 +197,17 @@ function scanned(
   };
 }
 
-/** Elements by their places. */
+/** Elements by rank or index. */
 function ranked(
   size: DataCommand,
   after: string,
   range: (from: string, to: string) => DataCommand,
-): Reading {
+): TypeReader {
   const from = Number(after);
   return {
     size,
     content: range(String(from), String(from + rowsMax - 1)),
-    take: (reply) => {
+    parse: (reply) => {
       const isScored = reply instanceof PairsReply;
       const items = isScored ? reply.items : (reply as readonly Reply[]);
       const rows = inRows(items.map(bytesOf), isScored ? 2 : 1);

@@ -1,8 +1,10 @@
-// V8 hashes a string of more than 16,383 characters by its length alone, and a lookup may enter it
-// into a table of all strings. So looking up thousands of long keys takes quadratic time, even in a
-// map that has none of them.
+// A map by the names of keys or channels that is safe against very long names.
+//
+// V8 hashes a string of more than 16,383 characters by its length alone, and a lookup may intern
+// it. So looking up thousands of long keys takes quadratic time, even in a map that has none of
+// them.
 
-/** By the name of a key or a channel. `get` does not look for one that is longer than all so far. */
+/** `get` skips a name that is longer than all that were set. */
 export class NameMap<Value> extends Map<string, Value> {
   #lengthMax = 0;
 

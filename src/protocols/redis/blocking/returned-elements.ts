@@ -10,11 +10,12 @@
 
 import { system, utf8 } from "../../../base/index.ts";
 import { anyHash, discardOf, hashOf } from "../../../state/keyspace/index.ts";
-import { doubleBytes, latin1 } from "../commands/arguments/arguments.ts";
+import { latin1 } from "../commands/arguments/arguments.ts";
 import type { Popped } from "../commands/blocking/turns.ts";
 import { isLeftEnd } from "../commands/lists/lists.ts";
 import { errorReplyOf } from "../errors.ts";
 import type { Changes, CommandRunner, DataCommand, WaitQueueLog } from "../executor/contract.ts";
+import { doubleBytes } from "../resp/doubles.ts";
 import { type DoubleReply, ErrorReply, type Reply } from "../resp/reply.ts";
 
 type Scored = readonly [member: Uint8Array, score: DoubleReply];

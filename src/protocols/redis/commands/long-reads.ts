@@ -3,8 +3,9 @@
 // data of the moment at which they were executed.
 
 import { copyBytes, finish, type Steps } from "../../../base/index.ts";
-import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import type { Visit, Work } from "../../../state/keyspace/index.ts";
+import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
+import { appendReply } from "../resp/append-reply.ts";
 import { BulkStrings } from "../resp/bulk-strings.ts";
 import { DoubleReply, type Reply } from "../resp/reply.ts";
 import type { Command, CommandContext } from "./command.ts";
@@ -106,7 +107,7 @@ function takeSome(first: number, end: number, take: Take): number {
 /** The items as they are sent. To write a million arrays or doubles takes seconds. */
 export function* writtenInSteps(items: readonly Reply[]): Steps<Reply> {
   const reply = new BulkStrings("array");
-  yield* forEachInSteps(items.length, (index) => reply.addReply(items[index] as Reply));
+  yield* forEachInSteps(items.length, (index) => appendReply(reply, items[index] as Reply));
   return reply;
 }
 

@@ -1,7 +1,7 @@
-// The exports that clients of this member have under way (docs/decisions/large-commands.md).
+// The running exports of this member's clients (docs/decisions/large-commands.md).
 //
-// Each holds a pinned revision, for which compaction rests. So it ends with its connection, or when
-// its client stops asking, and there are few at a time.
+// Each pins a revision, which holds up compaction. So it ends with its connection or when its
+// client stops asking, and only a few run at a time.
 
 import { type Caller, type Clock, type Timer, utf8 } from "../../../base/index.ts";
 import type { DataReads, OpenRead } from "../../../node/handle.ts";
@@ -14,10 +14,10 @@ import { FileExport } from "./file-export.ts";
 const exportsMax = 2;
 export const exportIdleMsMax = 60_000;
 const pieceBytesTarget = 1024 * 1024;
-/** After so long a piece is sent however short it is: a longer request is logged as slow. */
+/** After this time a piece is sent however short it is: a longer request is logged as slow. */
 const pieceMsMax = 150;
 
-/** Who asks for an export: a connection. */
+/** The client of an export. */
 export interface Exporter {
   readonly caller: Caller;
   readonly acl: Acl | undefined;
@@ -42,9 +42,9 @@ export class Exports {
   /** Pins the data as it is now, and resolves with the first piece. */
   begin(client: Exporter, prefix: Uint8Array): Promise<Reply> {
     this.end(client);
-    permit(client, "scan", utf8("0"));
+    checkPermission(client, "scan", utf8("0"));
     if (prefix.length === 0) {
-      permit(client, "function", utf8("dump"));
+      checkPermission(client, "function", utf8("dump"));
     }
     if (this.#running.size >= exportsMax) {
       throw new ErrorReply(`TRYAGAIN this member runs ${exportsMax} exports already`);
@@ -95,9 +95,9 @@ export class Exports {
     if (outcome === "lost") {
       throw new ErrorReply("ERR the member has fallen behind and was sent a snapshot: begin again");
     }
-    // Access ends when the right does.
+    // The export ends if the permission is revoked.
     await this.#data.read(client.caller, [everything], false, () => undefined);
-    running.content.takeKeys().forEach((key) => permit(client, "dump", key));
+    running.content.takeKeys().forEach((key) => checkPermission(client, "dump", key));
     return outcome === "done";
   }
 
@@ -105,7 +105,7 @@ export class Exports {
     const running = this.#running.get(client);
     this.#running.delete(client);
     running?.idle?.cancel();
-    // A failure to begin is told by `next`.
+    // `next` reports a failure to begin.
     running?.read.then(
       (read) => read.close(),
       () => undefined,
@@ -113,8 +113,8 @@ export class Exports {
   }
 }
 
-/** Users of ACL SETUSER need the rights to the commands that would read the same. */
-function permit({ acl }: Exporter, name: string, argument: Uint8Array): void {
+/** An ACL user needs permission for the commands that would read the same. */
+function checkPermission({ acl }: Exporter, name: string, argument: Uint8Array): void {
   const denial = acl?.denialOf(name, [argument]);
   if (denial !== undefined) {
     throw denial;

@@ -1,5 +1,5 @@
-// Writes the keys and libraries of one pinned revision as an RDB file, step by step. A step adds
-// some megabytes at most, so memory does not depend on the size of the data or of any key.
+// Writes the keys and libraries of a pinned revision as an RDB file, in chunks. A chunk adds a few
+// megabytes at most, so memory does not depend on the size of the data or of any key.
 
 import { equalBytes, totalLength } from "../../../base/index.ts";
 import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
@@ -9,12 +9,12 @@ import { FunctionLibraries } from "../commands/scripts/functions-libraries.ts";
 import { SavedFileWriter, type WrittenKey } from "../rdb/file-writer.ts";
 import { libraryBytes } from "../rdb/libraries.ts";
 import { rdbValueBytes } from "../rdb/value.ts";
-import { isLarge, stepBytes, writeLargeValue } from "./large-values.ts";
+import { isLarge, chunkBytes, writeLargeValue } from "./large-values.ts";
 import { type OpenDatabase, PinnedDatabase } from "./pinned-database.ts";
 
 const pageKeysMax = 512;
-/** What a step has loaded beyond this might be evicted before its turn. */
-const loadedAheadBytesMax = 16 * 1024 * 1024;
+/** What a chunk loads beyond this might be evicted again before it is used. */
+const prefetchedBytesMax = 16 * 1024 * 1024;
 
 interface FoundKey extends WrittenKey {
   /** Undefined for a large one; empty for a hash whose fields have all expired. */
@@ -90,7 +90,7 @@ export class FileExport {
       }
       this.scannedCount += page.keys.length;
       cursor = page.cursor;
-      limit = totalLength(page.keys) > stepBytes ? 1 : Math.min(2 * limit, pageKeysMax);
+      limit = totalLength(page.keys) > chunkBytes ? 1 : Math.min(2 * limit, pageKeysMax);
     } while (cursor !== 0);
   }
 
@@ -122,8 +122,8 @@ function readSome(
     const deadlineMs = toUnixMs(keySpace, database.deadlineOf(key));
     found.push({ databaseIndex, key, deadlineMs, value });
     // The record of a long string was loaded all the same.
-    sizeBytes += value?.length ?? stepBytes;
-    if (sizeBytes >= stepBytes || (keySpace.reader.missingBytes ?? 0) > loadedAheadBytesMax) {
+    sizeBytes += value?.length ?? chunkBytes;
+    if (sizeBytes >= chunkBytes || (keySpace.reader.missingBytes ?? 0) > prefetchedBytesMax) {
       break;
     }
   }

@@ -1,5 +1,5 @@
-// Writes a large stream in steps. As in large-values.ts, what has its number before it is read
-// twice.
+// Exports a large stream in chunks. As in large-values.ts, a list that is preceded by its length is
+// read twice.
 
 import { concatBytes, emptyBytes } from "../../../base/index.ts";
 import type { ReadSteps } from "../../../state/mvcc/contract.ts";

@@ -1,7 +1,7 @@
-// Writes a long string or a large collection in steps, while it is read.
+// Exports a long string or a large collection in chunks, while it is read.
 //
-// The format has the number of elements before them. So they are visited twice: to count a range of
-// a past revision at once would load all of it that has changed since.
+// RDB has the number of elements before them. So they are visited twice: counting a range of a past
+// revision at once would load all of it that has changed since.
 
 import { concatBytes } from "../../../base/index.ts";
 import type { ReadSteps } from "../../../state/mvcc/contract.ts";
@@ -19,16 +19,16 @@ import { deadlineBytes, hashHeadBytes, kinds } from "../rdb/value.ts";
 import { writeStream } from "./large-streams.ts";
 import type { LargeValue } from "./pinned-database.ts";
 
-export const stepBytes: number = 1024 * 1024;
-/** Fields are held to be written in the order in which they came, while they have no more. */
+export const chunkBytes: number = 1024 * 1024;
+/** Up to this size the fields of a hash are buffered, to be written in insertion order. */
 const orderedBytesMax = 32 * 1024 * 1024;
 const all = Number.MAX_SAFE_INTEGER;
 
-/** Whether the value is too much for one step, or may be. */
+/** Whether the value may be too large for one chunk. */
 export function isLarge(database: Database, key: Uint8Array): boolean {
   const type = database.typeOf(key);
   return type === "string"
-    ? (database.stringLength(key) ?? 0) > stepBytes
+    ? (database.stringLength(key) ?? 0) > chunkBytes
     : type !== undefined && database.collection(key, type).id !== 0;
 }
 
@@ -67,8 +67,8 @@ function* writeString({ source, key, file, begin }: LargeValue): ReadSteps<void>
     ({ database }) => [database, database.stringLength(key) as number] as const,
   );
   begin(concatBytes([Uint8Array.of(kinds.string), lengthBytes(length)]));
-  for (let start = 0; start < length; start += stepBytes) {
-    const end = Math.min(length, start + stepBytes);
+  for (let start = 0; start < length; start += chunkBytes) {
+    const end = Math.min(length, start + chunkBytes);
     file.write(yield* source.read(() => opened.stringPart(key, start, end)));
   }
 }
@@ -114,20 +114,20 @@ function* writeHash({ source, key, file, begin }: LargeValue): ReadSteps<void> {
   });
   begin(concatBytes([hashHeadBytes(firstMs), lengthBytes(count)]));
   const held: { readonly order: number; readonly parts: Uint8Array[] }[] = [];
-  let roomBytes = keepsOrder ? orderedBytesMax : 0;
+  let freeBytes = keepsOrder ? orderedBytesMax : 0;
   let parts: Uint8Array[] | undefined;
   const add = (bytes: Uint8Array, start: number, end: number): void => {
     if (parts === undefined) {
       file.string(bytes, start, end);
     } else {
       parts.push(concatBytes(stringBytes(bytes.subarray(start, end))));
-      roomBytes -= end - start;
+      freeBytes -= end - start;
     }
   };
   yield* source.visit(({ keySpace, database }) =>
     database.hash(key).visitOf(add, add, (deadlineMs, order) => {
       const deadline = deadlineBytes(toUnixMs(keySpace, deadlineMs), firstMs);
-      parts = roomBytes > 0 ? [deadline] : undefined;
+      parts = freeBytes > 0 ? [deadline] : undefined;
       if (parts === undefined) {
         file.write(deadline);
       } else {

@@ -1,5 +1,4 @@
-// What an export needs of the data store: steps and visits on one pinned revision, as long reads
-// have them (docs/decisions/large-commands.md).
+// Reads one database at a pinned revision, chunk by chunk.
 
 import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import { type Database, KeySpace, type Visit } from "../../../state/keyspace/index.ts";
@@ -19,7 +18,7 @@ export class PinnedDatabase {
     this.#pinned = pinned;
   }
 
-  /** Takes a step. `read` may be called several times, and must change nothing. */
+  /** Reads one chunk. `read` may be called several times, and must have no side effects. */
   *read<T>(read: (opened: OpenDatabase) => T): ReadSteps<T> {
     let result: T | undefined;
     yield (reader) => {
@@ -38,7 +37,7 @@ export class PinnedDatabase {
   }
 }
 
-/** A key whose value is written in steps. */
+/** A key whose value is written in chunks. */
 export interface LargeValue {
   readonly source: PinnedDatabase;
   readonly key: Uint8Array;

@@ -1,12 +1,12 @@
-// What subscribers are to hear, in the order of the log. It is delivered at once as a rule. But one
-// entry may have a hundred thousand messages, each for thousands of patterns: what takes long goes
-// on in later turns of the event loop, and what follows waits behind it.
+// Delivers messages to subscribers in log order, in time slices. Usually that is done at once. But
+// one entry may have a hundred thousand messages, each for thousands of patterns: a long delivery
+// continues in later ticks of the event loop, and the following ones wait behind it.
 
 import { type Clock, Fifo, type Steps } from "../../../base/index.ts";
 
-/** Of each turn of the event loop. */
+/** For each tick of the event loop. */
 const sliceMs = 50;
-/** Once so much is spent, the end of the turn is looked for: most turns spend far less. */
+/** The end of a tick is awaited only once this much is spent: most ticks spend far less. */
 const unwatchedMs = 5;
 /** Beyond this the member delivers without a break: no message may be left out. */
 export const waitingBytesMax: number = 64 * 1024 * 1024;
@@ -19,7 +19,7 @@ interface Delivery {
 }
 
 export interface DeliveryHooks {
-  /** After each run of steps. */
+  /** After each time slice. */
   end(): void;
   /** A step has thrown, and the rest of its delivery is lost. */
   onFault(error: unknown): void;
@@ -47,8 +47,10 @@ export class DeliveryQueue {
     this.#run();
   }
 
-  /** Does other work on the subscriptions in its turn, and in the same slices. */
-  inTurn<T>(work: () => T): Promise<T> {
+  /**
+   * Runs other work on the subscriptions behind the waiting deliveries, in the same time slices.
+   */
+  enqueue<T>(work: () => T): Promise<T> {
     const { promise, resolve } = Promise.withResolvers<T>();
     this.add({ next: () => ({ done: true, value: resolve(work()) }) }, 0);
     return promise;
@@ -69,7 +71,7 @@ export class DeliveryQueue {
     this.#spentMs = this.#clock.monotonicMs() - sinceMs;
     if (this.#spentMs >= unwatchedMs && !this.#isScheduled) {
       this.#isScheduled = true;
-      this.#clock.soon(this.#goOn);
+      this.#clock.soon(this.#resume);
     }
   }
 
@@ -78,7 +80,7 @@ export class DeliveryQueue {
     return this.#waitingBytes > waitingBytesMax && this.#waiting.length > 1;
   }
 
-  readonly #goOn = (): void => {
+  readonly #resume = (): void => {
     this.#isScheduled = false;
     this.#spentMs = 0;
     if (this.#waiting.length > 0) {

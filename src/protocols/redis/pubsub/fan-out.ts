@@ -1,13 +1,13 @@
-// Sends messages to their subscribers, each of whom gets its own in their order.
+// Sends messages to their subscribers, in order for each of them.
 //
-// Subscribers that hear the same ones form a group. The messages of a large group are joined once,
-// so the work for each subscriber grows with their bytes and not with their number.
+// Subscribers of the same messages form a group. The messages of a large group are concatenated
+// once, so the work for each subscriber grows with their bytes and not with their number.
 
 import { encodePush, type ProtocolVersion } from "../resp/reply-writer.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Reader, UnreadMessages } from "./unread-messages.ts";
 
-/** Messages that are gathered at a time. */
+/** The messages in one batch. */
 const messagesMax = 1024;
 const joinedBytesMax = 64 * 1024;
 /** Each group has a copy of what it joins, which stays for as long as one of them does not read. */
@@ -42,18 +42,18 @@ export class FanOut {
     if (deliveries.length === 0) {
       return;
     }
-    const audiences = this.#mayJoin ? new Set(deliveries.map(({ to }) => to)) : undefined;
+    const topics = this.#mayJoin ? new Set(deliveries.map(({ to }) => to)) : undefined;
     this.#deliveries = [];
     this.#mayJoin = false;
-    // Forming the groups costs as much as some messages to each audience.
-    if (audiences === undefined || deliveries.length < 4 * audiences.size) {
+    // Forming the groups costs as much as a few messages to each topic.
+    if (topics === undefined || deliveries.length < 4 * topics.size) {
       for (const { to, items } of deliveries) {
         const encodedFor = encoderOf(items);
         to.forEach(({ link }) => this.#unread.send(link, encodedFor(link), to.size));
       }
       return;
     }
-    const groups = groupsOf(audiences, this.#unread);
+    const groups = groupsOf(topics, this.#unread);
     for (const { to, items } of deliveries) {
       const encodedFor = encoderOf(items);
       groups.get(to)?.forEach((group) => group.send(encodedFor(group), to.size));
@@ -109,15 +109,17 @@ class Group {
   }
 }
 
-/** By partition refinement: each audience splits the groups so far into its part and the rest. */
+/**
+ * By partition refinement: each topic splits the groups so far into its subscribers and the rest.
+ */
 function groupsOf(
-  audiences: ReadonlySet<Subscribers>,
+  topics: ReadonlySet<Subscribers>,
   unread: UnreadMessages,
 ): Map<Subscribers, Group[]> {
   const groupOf = new Map<Reader, Group>();
-  for (const audience of audiences) {
+  for (const topic of topics) {
     const parts = new Map<Group | ProtocolVersion, Group>();
-    for (const { link } of audience) {
+    for (const { link } of topic) {
       const before = groupOf.get(link) ?? link.protocolVersion;
       const part = parts.get(before) ?? new Group(link.protocolVersion, unread);
       parts.set(before, part);
@@ -125,8 +127,8 @@ function groupsOf(
     }
   }
   groupOf.forEach((group, receiver) => group.receivers.push(receiver));
-  const groupsIn = (audience: Subscribers): Group[] => [
-    ...new Set(Array.from(audience, ({ link }) => groupOf.get(link) as Group)),
+  const groupsIn = (topic: Subscribers): Group[] => [
+    ...new Set(Array.from(topic, ({ link }) => groupOf.get(link) as Group)),
   ];
-  return new Map(Array.from(audiences, (audience) => [audience, groupsIn(audience)]));
+  return new Map(Array.from(topics, (topic) => [topic, groupsIn(topic)]));
 }

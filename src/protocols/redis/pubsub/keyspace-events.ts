@@ -4,7 +4,7 @@ import { concatBytes, utf8 } from "../../../base/index.ts";
 import type { KeyEvent } from "../commands/execution.ts";
 import type { Message } from "../executor/contract.ts";
 
-/** Which events are told. */
+/** Which events are published. */
 export interface KeyspaceEvents {
   /** The letters of `notify-keyspace-events`; undefined until they are set. */
   readonly eventClasses: string | undefined;

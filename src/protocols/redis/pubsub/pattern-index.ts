@@ -9,7 +9,7 @@ import { Glob } from "../glob.ts";
 /** Of the text that a group shares. Each length that is in use costs a lookup. */
 const affixBytesMax = 128;
 /** So many patterns are tried in the time that the lookups of one length take for a channel. */
-const triesPerLength = 4;
+const matchesPerLength = 4;
 
 /** Groups by a part of a text. */
 class Groups<Group> {
@@ -73,7 +73,7 @@ class Entries {
     this.byPattern.set(entry.pattern, entry);
     if (this.#byLiteral !== undefined) {
       group(this.#byLiteral, entry);
-    } else if (this.byPattern.size > triesPerLength) {
+    } else if (this.byPattern.size > matchesPerLength) {
       const byLiteral = new Groups<Set<Entry>>();
       this.byPattern.forEach((each) => group(byLiteral, each));
       this.#byLiteral = byLiteral;
@@ -92,7 +92,10 @@ class Entries {
   /** Those that may match. */
   candidates(text: string): Iterable<Entry> {
     const byLiteral = this.#byLiteral;
-    if (byLiteral === undefined || this.byPattern.size <= triesPerLength * byLiteral.lengthCount) {
+    if (
+      byLiteral === undefined ||
+      this.byPattern.size <= matchesPerLength * byLiteral.lengthCount
+    ) {
       return this.byPattern.values();
     }
     const found = new Set<Set<Entry>>();

@@ -1,5 +1,5 @@
-// How many subscribers the other members have, as they tell it (subscriber-news.ts). Their names
-// cannot be refused, but they count against this member's budget as against that of their own.
+// The subscriber counts that the other members announce (subscriber-announcer.ts). Their names
+// cannot be refused, but they are charged to this member's budget as they are to that of their own.
 
 import type { StateBudget } from "../../../admission/index.ts";
 import type { Clock, Timer } from "../../../base/index.ts";
@@ -8,11 +8,11 @@ import { latin1 } from "../commands/arguments/arguments.ts";
 import type { Message, SubscriptionKind } from "../executor/contract.ts";
 import { NameMap } from "../name-map.ts";
 import { PatternIndex } from "./pattern-index.ts";
-import { newsIntervalMs } from "./subscriber-news.ts";
+import { announceIntervalMs } from "./subscriber-announcer.ts";
 import { nameBytes, subscriberBytes, subscriptionKinds } from "./subscription-kinds.ts";
 
 /** The subscribers of a member that is silent for so long are taken to be gone, milliseconds. */
-const silenceMsMax = 3 * newsIntervalMs;
+const silenceMsMax = 3 * announceIntervalMs;
 
 class MemberCounts {
   sequence = 0;
@@ -71,28 +71,28 @@ export class RemoteSubscribers {
     this.#clock = clock;
   }
 
-  /** False when it does not follow what was heard last. Throws DecodeError. */
-  hear(bytes: Uint8Array): boolean {
+  /** False if it does not follow the last announcement. Throws DecodeError. */
+  receive(bytes: Uint8Array): boolean {
     const { member, sequence, previous, counts } = RedisSubscribers.decode(bytes);
     const known = this.#members.get(member);
     if (previous !== 0 && previous !== known?.sequence) {
       return false;
     }
     known?.timer?.cancel();
-    const heard = previous === 0 || known === undefined ? new MemberCounts(this.#budget) : known;
-    if (heard !== known) {
+    const current = previous === 0 || known === undefined ? new MemberCounts(this.#budget) : known;
+    if (current !== known) {
       known?.close();
     }
-    heard.sequence = sequence;
-    heard.timer = this.#clock.after(silenceMsMax, () => {
-      heard.close();
+    current.sequence = sequence;
+    current.timer = this.#clock.after(silenceMsMax, () => {
+      current.close();
       this.#members.delete(member);
     });
-    this.#members.set(member, heard);
+    this.#members.set(member, current);
     for (const { kind, name, count } of counts) {
       const named = subscriptionKinds[kind];
       if (named !== undefined) {
-        heard.set(named, name, count);
+        current.set(named, name, count);
       }
     }
     return true;

@@ -2,7 +2,7 @@
 
 import type { SubscriptionKind } from "../executor/contract.ts";
 
-/** Members name them to each other by their places here. */
+/** Members name them to each other by their indexes here. */
 export const subscriptionKinds = ["channels", "patterns", "shardChannels"] as const;
 
 /** About what a name takes on a member, with the tables of a pattern that has been tried. */

@@ -1,7 +1,9 @@
-// Who hears which messages. A message comes to all members; each gives it to its own subscribers.
-// Changes of keys become messages too, as `notify-keyspace-events` says. Until that is set, they
-// reach whoever asks for such channels by name, since a setting of one member would not count on
-// the others.
+// The subscriptions of this member's clients. A message reaches all members through the log, and
+// each delivers it to its own subscribers.
+//
+// Keyspace events become messages as `notify-keyspace-events` says. Until that is set they go to
+// the clients that subscribe to such channels by name, since the setting of one member would not
+// apply on the others.
 
 import type { StateBudget } from "../../../admission/index.ts";
 import { type Clock, type Steps, utf8 } from "../../../base/index.ts";
@@ -19,7 +21,7 @@ import { FanOut } from "./fan-out.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
 import { PatternIndex } from "./pattern-index.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
-import { SubscriberNews } from "./subscriber-news.ts";
+import { SubscriberAnnouncer } from "./subscriber-announcer.ts";
 import { nameBytes, subscriberBytes, subscriptionKinds } from "./subscription-kinds.ts";
 import { UnreadMessages } from "./unread-messages.ts";
 
@@ -30,11 +32,11 @@ export interface Subscriber extends Readonly<Record<SubscriptionKind, Set<string
 
 type Node = Pick<NodeHandle, "peers" | "reportFault">;
 
-interface Audience {
+interface Topic {
   readonly name: Uint8Array;
-  readonly sessions: Set<Subscriber>;
-  /** The one of them for whom the name itself is counted. */
-  payer: Subscriber;
+  readonly subscribers: Set<Subscriber>;
+  /** The subscriber whose budget pays for the name itself. */
+  chargedTo: Subscriber;
 }
 
 /** About what the objects of an event or a message take. */
@@ -51,25 +53,25 @@ function sizeOf(events: Changes["events"], messages: Changes["messages"]): numbe
 export class Subscriptions {
   /** Those of the other members. */
   readonly remote: RemoteSubscribers;
-  readonly #news: SubscriberNews;
+  readonly #announcer: SubscriberAnnouncer;
   readonly #changes: ChangeFeed;
   readonly #node: Node;
   readonly #keyspaceEvents: KeyspaceEvents;
   /** By name, with a character for each byte. */
-  readonly #audiences = {
-    channels: new NameMap<Audience>(),
-    patterns: new NameMap<Audience>(),
-    shardChannels: new NameMap<Audience>(),
+  readonly #topics = {
+    channels: new NameMap<Topic>(),
+    patterns: new NameMap<Topic>(),
+    shardChannels: new NameMap<Topic>(),
   } as const satisfies Record<SubscriptionKind, unknown>;
-  /** Channels and patterns for changes of keys. Others cost a write nothing, however many. */
-  readonly #askers = new Set<Audience>();
+  /** The channels and patterns for keyspace events. Others cost a write nothing, however many. */
+  readonly #keyspaceTopics = new Set<Topic>();
   readonly #patterns = new PatternIndex();
-  readonly #askerPatterns = new PatternIndex();
+  readonly #keyspacePatterns = new PatternIndex();
   readonly #unread: UnreadMessages;
   readonly #fanOut: FanOut;
   readonly #deliveries: DeliveryQueue;
   readonly #budget: StateBudget;
-  #stopFollowing: (() => void) | undefined;
+  #unsubscribe: (() => void) | undefined;
 
   constructor(
     changes: ChangeFeed,
@@ -81,7 +83,7 @@ export class Subscriptions {
     this.#changes = changes;
     this.#node = node;
     this.#budget = state;
-    // Beside the budget, so that what others keep disconnects nobody.
+    // Outside the budget, so that the memory of other clients disconnects no subscriber.
     this.#unread = new UnreadMessages(state.bytesMax);
     this.#fanOut = new FanOut(this.#unread);
     this.#keyspaceEvents = keyspaceEvents;
@@ -93,63 +95,67 @@ export class Subscriptions {
       },
     });
     this.remote = new RemoteSubscribers(clock, state);
-    this.#news = new SubscriberNews(this.#audiences, node.peers, clock);
-    node.peers.listener = (news) => this.remote.hear(news);
+    this.#announcer = new SubscriberAnnouncer(this.#topics, node.peers, clock);
+    node.peers.listener = (announcement) => this.remote.receive(announcement);
   }
 
   stop(): void {
     this.#node.peers.listener = undefined;
     this.remote.stop();
-    this.#news.stop();
+    this.#announcer.stop();
   }
 
-  hasRoomFor(session: Subscriber, kind: SubscriptionKind, names: readonly Uint8Array[]): boolean {
+  hasRoomFor(
+    subscriber: Subscriber,
+    kind: SubscriptionKind,
+    names: readonly Uint8Array[],
+  ): boolean {
     let bytes = 0;
     for (const text of names.map(latin1)) {
-      const audience = this.#audiences[kind].get(text);
-      bytes += audience === undefined ? nameBytes(kind, text) : 0;
-      bytes += audience?.sessions.has(session) === true ? 0 : subscriberBytes(text);
+      const topic = this.#topics[kind].get(text);
+      bytes += topic === undefined ? nameBytes(kind, text) : 0;
+      bytes += topic?.subscribers.has(subscriber) === true ? 0 : subscriberBytes(text);
     }
-    return this.#budget.hasRoomFor(session, bytes);
+    return this.#budget.hasRoomFor(subscriber, bytes);
   }
 
-  add(session: Subscriber, kind: SubscriptionKind, name: Uint8Array): void {
+  add(subscriber: Subscriber, kind: SubscriptionKind, name: Uint8Array): void {
     const text = latin1(name);
-    const audiences = this.#audiences[kind];
-    let audience = audiences.get(text);
-    if (audience === undefined) {
+    const topics = this.#topics[kind];
+    let topic = topics.get(text);
+    if (topic === undefined) {
       const own = new Uint8Array(name);
-      audience = { name: own, sessions: new Set(), payer: session };
-      audiences.set(text, audience);
-      this.#budget.add(session, nameBytes(kind, text));
+      topic = { name: own, subscribers: new Set(), chargedTo: subscriber };
+      topics.set(text, topic);
+      this.#budget.add(subscriber, nameBytes(kind, text));
       if (isKeyspaceChannel(own)) {
-        this.#askers.add(audience);
+        this.#keyspaceTopics.add(topic);
       }
       if (kind === "patterns") {
-        this.#indexOf(audience).add(text);
+        this.#indexOf(topic).add(text);
       }
     }
-    this.#budget.add(session, audience.sessions.has(session) ? 0 : subscriberBytes(text));
-    audience.sessions.add(session);
-    session[kind].add(text);
-    this.#news.changed(kind, text);
-    this.#stopFollowing ??= this.#changes.subscribe((changes) => this.#deliver(changes));
+    this.#budget.add(subscriber, topic.subscribers.has(subscriber) ? 0 : subscriberBytes(text));
+    topic.subscribers.add(subscriber);
+    subscriber[kind].add(text);
+    this.#announcer.changed(kind, text);
+    this.#unsubscribe ??= this.#changes.subscribe((changes) => this.#deliver(changes));
   }
 
-  remove(session: Subscriber, kind: SubscriptionKind, name: Uint8Array): void {
-    this.#remove(session, kind, latin1(name));
-    this.#restIfIdle();
+  remove(subscriber: Subscriber, kind: SubscriptionKind, name: Uint8Array): void {
+    this.#remove(subscriber, kind, latin1(name));
+    this.#unsubscribeIfIdle();
   }
 
   /** Of a connection that is closed or reset. */
-  forget(session: Subscriber): void {
-    this.#unread.forget(session.link);
+  forget(subscriber: Subscriber): void {
+    this.#unread.forget(subscriber.link);
     for (const kind of subscriptionKinds) {
-      for (const text of session[kind]) {
-        this.#remove(session, kind, text);
+      for (const text of subscriber[kind]) {
+        this.#remove(subscriber, kind, text);
       }
     }
-    this.#restIfIdle();
+    this.#unsubscribeIfIdle();
   }
 
   /**
@@ -166,7 +172,7 @@ export class Subscriptions {
    */
   countInTurn(count: () => number): number | Promise<number> {
     const isQuick = this.allNameCount("patterns") === 0 && this.delivered() === undefined;
-    return isQuick ? count() : this.#deliveries.inTurn(count);
+    return isQuick ? count() : this.#deliveries.enqueue(count);
   }
 
   /** Those that have subscribers on any member, and match `pattern` if there is one. */
@@ -186,12 +192,12 @@ export class Subscriptions {
   }
 
   #texts(kind: SubscriptionKind): Set<string> {
-    return new Set([...this.#audiences[kind].keys(), ...this.remote.names(kind)]);
+    return new Set([...this.#topics[kind].keys(), ...this.remote.names(kind)]);
   }
 
   /** How many have subscribers on this member. */
   nameCount(kind: SubscriptionKind): number {
-    return this.#audiences[kind].size;
+    return this.#topics[kind].size;
   }
 
   /** The sum of that for all members. */
@@ -201,7 +207,7 @@ export class Subscriptions {
 
   /** Of subscribers on this member. */
   count(kind: SubscriptionKind, name: Uint8Array): number {
-    return this.#audiences[kind].get(latin1(name))?.sessions.size ?? 0;
+    return this.#topics[kind].get(latin1(name))?.subscribers.size ?? 0;
   }
 
   /** The same for all members. */
@@ -220,67 +226,67 @@ export class Subscriptions {
       return this.count("shardChannels", channel);
     }
     let count = this.count("channels", channel);
-    for (const { sessions } of this.#matching(channel, false)) {
-      count += sessions.size;
+    for (const { subscribers } of this.#matching(channel, false)) {
+      count += subscribers.size;
     }
     return count;
   }
 
-  #indexOf(pattern: Audience): PatternIndex {
-    return this.#askers.has(pattern) ? this.#askerPatterns : this.#patterns;
+  #indexOf(pattern: Topic): PatternIndex {
+    return this.#keyspaceTopics.has(pattern) ? this.#keyspacePatterns : this.#patterns;
   }
 
-  #matching(channel: Uint8Array, isForAskers: boolean): Audience[] {
-    const asked = this.#askerPatterns.matching(channel);
-    const texts = isForAskers ? asked : asked.concat(this.#patterns.matching(channel));
-    return texts.map((text) => this.#audiences.patterns.get(text) as Audience);
+  #matching(channel: Uint8Array, isKeyspaceOnly: boolean): Topic[] {
+    const ofKeyspace = this.#keyspacePatterns.matching(channel);
+    const texts = isKeyspaceOnly ? ofKeyspace : ofKeyspace.concat(this.#patterns.matching(channel));
+    return texts.map((text) => this.#topics.patterns.get(text) as Topic);
   }
 
-  #remove(session: Subscriber, kind: SubscriptionKind, text: string): void {
-    const audience = this.#audiences[kind].get(text);
-    session[kind].delete(text);
-    if (audience?.sessions.delete(session) === true) {
-      this.#budget.add(session, -subscriberBytes(text));
-      this.#news.changed(kind, text);
+  #remove(subscriber: Subscriber, kind: SubscriptionKind, text: string): void {
+    const topic = this.#topics[kind].get(text);
+    subscriber[kind].delete(text);
+    if (topic?.subscribers.delete(subscriber) === true) {
+      this.#budget.add(subscriber, -subscriberBytes(text));
+      this.#announcer.changed(kind, text);
     }
-    if (audience?.payer === session) {
-      this.#budget.add(session, -nameBytes(kind, text));
-      const [heir] = audience.sessions;
-      if (heir !== undefined) {
-        audience.payer = heir;
-        this.#budget.add(heir, nameBytes(kind, text));
+    if (topic?.chargedTo === subscriber) {
+      this.#budget.add(subscriber, -nameBytes(kind, text));
+      const [successor] = topic.subscribers;
+      if (successor !== undefined) {
+        topic.chargedTo = successor;
+        this.#budget.add(successor, nameBytes(kind, text));
       }
     }
-    if (audience?.sessions.size === 0) {
-      this.#audiences[kind].delete(text);
+    if (topic?.subscribers.size === 0) {
+      this.#topics[kind].delete(text);
       if (kind === "patterns") {
-        this.#indexOf(audience).delete(text);
+        this.#indexOf(topic).delete(text);
       }
-      this.#askers.delete(audience);
+      this.#keyspaceTopics.delete(topic);
     }
   }
 
-  #restIfIdle(): void {
-    const { channels, patterns, shardChannels } = this.#audiences;
+  #unsubscribeIfIdle(): void {
+    const { channels, patterns, shardChannels } = this.#topics;
     if (channels.size + patterns.size + shardChannels.size === 0) {
-      this.#stopFollowing?.();
-      this.#stopFollowing = undefined;
+      this.#unsubscribe?.();
+      this.#unsubscribe = undefined;
     }
   }
 
   /** Subscribers rely on getting every message for as long as they stay connected. */
   disconnectAll(): void {
     for (const kind of subscriptionKinds) {
-      for (const [text, { sessions }] of this.#audiences[kind]) {
-        // These are told that any key may have changed.
+      for (const [text, { subscribers }] of this.#topics[kind]) {
+        // These get an invalidation of all keys instead.
         if (text !== invalidationChannel) {
-          sessions.forEach(({ link }) => link.end());
+          subscribers.forEach(({ link }) => link.end());
         }
       }
     }
   }
 
-  /** Reads are not in the log, so only subscribers of this member hear of them. */
+  /** Reads are not in the log, so only subscribers of this member get `keymiss` events. */
   notifyMisses(keys: readonly MissedKey[]): void {
     if (this.#keyspaceEvents.eventClasses?.includes("m") !== true) {
       return;
@@ -291,26 +297,32 @@ export class Subscriptions {
 
   #deliver({ events, messages, isGap }: Changes): void {
     const { eventClasses } = this.#keyspaceEvents;
-    const isTold = eventClasses === undefined ? this.#askers.size > 0 : eventClasses !== "";
-    const told = isTold ? events : [];
+    const isNotified =
+      eventClasses === undefined ? this.#keyspaceTopics.size > 0 : eventClasses !== "";
+    const notified = isNotified ? events : [];
     if (isGap === true) {
-      // What still waits is not made up for: they learn that they have missed something.
+      // The missed messages are lost, and disconnecting tells the subscribers so.
       this.disconnectAll();
-    } else if (told.length + messages.length > 0) {
-      this.#deliveries.add(this.#stepsOf(told, messages, eventClasses), sizeOf(told, messages));
+    } else if (notified.length + messages.length > 0) {
+      this.#deliveries.add(
+        this.#stepsOf(notified, messages, eventClasses),
+        sizeOf(notified, messages),
+      );
     }
   }
 
-  /** One for each message. Those of events stand where the commands have caused them. */
+  /**
+   * Yields after each message. Keyspace events keep their position among the published messages.
+   */
   *#stepsOf(
     events: Changes["events"],
     messages: Changes["messages"],
     eventClasses: string | undefined,
   ): Steps<void> {
-    let told = 0;
+    let notified = 0;
     for (const message of [...messages, undefined]) {
-      for (; told < Math.min(message?.eventCount ?? events.length, events.length); told++) {
-        for (const each of keyspaceMessages(events[told] as KeyEvent, eventClasses ?? "AKE")) {
+      for (; notified < Math.min(message?.eventCount ?? events.length, events.length); notified++) {
+        for (const each of keyspaceMessages(events[notified] as KeyEvent, eventClasses ?? "AKE")) {
           this.#publish(each, eventClasses === undefined);
           yield;
         }
@@ -322,20 +334,20 @@ export class Subscriptions {
     }
   }
 
-  /** `isForAskers`: not to patterns that fit its channel by chance. */
-  #publish({ channel, text, isSharded }: Message, isForAskers: boolean): void {
+  /** With `isKeyspaceOnly` it skips patterns that match a keyspace channel only by chance. */
+  #publish({ channel, text, isSharded }: Message, isKeyspaceOnly: boolean): void {
     const kind = isSharded ? "shardChannels" : "channels";
-    const audience = this.#audiences[kind].get(latin1(channel));
-    if (audience !== undefined) {
-      this.#fanOut.add(audience.sessions, [
+    const topic = this.#topics[kind].get(latin1(channel));
+    if (topic !== undefined) {
+      this.#fanOut.add(topic.subscribers, [
         utf8(isSharded ? "smessage" : "message"),
         channel,
         text,
       ]);
     }
     if (!isSharded) {
-      for (const pattern of this.#matching(channel, isForAskers)) {
-        this.#fanOut.add(pattern.sessions, [utf8("pmessage"), pattern.name, channel, text]);
+      for (const pattern of this.#matching(channel, isKeyspaceOnly)) {
+        this.#fanOut.add(pattern.subscribers, [utf8("pmessage"), pattern.name, channel, text]);
       }
     }
   }

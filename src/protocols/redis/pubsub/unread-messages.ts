@@ -12,7 +12,7 @@ export class UnreadMessages {
   /** At most: what a subscriber has read is noticed with its next message, or when it matters. */
   readonly #readers = new Map<Reader, number>();
   #bytes = 0;
-  /** What these hold is free only when they have closed, in a later turn of the event loop. */
+  /** What these hold is free only when they have closed, in a later tick of the event loop. */
   readonly #dropped = new Map<Reader, number>();
   #droppedBytes = 0;
 

@@ -1,5 +1,5 @@
-// A reply of very many strings, and of the arrays and numbers among them, written as they are sent
-// while a collection is read. An object for each of them would cost several times as much.
+// A large reply that is encoded while its collection is read: bulk strings, and the arrays and
+// numbers among them. An object for each element would cost several times as much.
 
 import {
   concatBytes,
@@ -11,15 +11,13 @@ import {
   totalLength,
   utf8,
 } from "../../../base/index.ts";
-import { textOfDouble } from "../commands/arguments/arguments.ts";
-import { DoubleReply, MapReply, NullArray, type Reply } from "./reply.ts";
 
 type Item = Uint8Array | number | null | readonly Item[];
 
-/** How version 3 of the protocol tells them apart; in version 2 all are arrays. */
+/** The type in RESP3; in RESP2 all are arrays. */
 export type Shape = "array" | "set" | "map" | "pairs" | "scores";
 
-/** Fewer strings are listed one by one. */
+/** Replies with fewer strings are plain arrays. */
 export const listedMax = 256;
 
 const firstChunkBytes = 4 * 1024;
@@ -32,7 +30,7 @@ const framingBytes = 10;
 const [dollar, star, comma, zero, carriageReturn, lineFeed] = [0x24, 0x2a, 0x2c, 0x30, 0x0d, 0x0a];
 const [colon, minus, percent] = [0x3a, 0x2d, 0x25];
 const pairHead = utf8("*2\r\n");
-const newNull = utf8("_\r\n");
+const resp3Null = utf8("_\r\n");
 
 export class BulkStrings {
   readonly kind = "bulkStrings";
@@ -42,7 +40,7 @@ export class BulkStrings {
   readonly #full: Uint8Array[] = [];
   #chunk: Uint8Array = emptyBytes;
   #at = 0;
-  /** By the index of a chunk: where doubles, nulls and maps begin, which differ in version 3. */
+  /** For each chunk, the offsets of doubles, nulls and maps, which differ in RESP3. */
   readonly #differences: (number[] | undefined)[] = [];
 
   /** Few strings of `textBytes` together get a chunk of their size. */
@@ -58,16 +56,16 @@ export class BulkStrings {
     return totalLength(this.#full) + this.#at;
   }
 
-  /** As they are sent in version 2, one after the other. */
+  /** The RESP2 encoding. */
   get chunks(): readonly Uint8Array[] {
     return [...this.#full, partOf(this.#chunk, 0, this.#at)];
   }
 
-  /** The same in version 3. */
-  get newChunks(): readonly Uint8Array[] {
+  /** The RESP3 encoding. */
+  get resp3Chunks(): readonly Uint8Array[] {
     return this.chunks.map((chunk, index) => {
       const differences = this.#differences[index];
-      return differences === undefined ? chunk : inNewForm(chunk, differences);
+      return differences === undefined ? chunk : toResp3(chunk, differences);
     });
   }
 
@@ -111,7 +109,7 @@ export class BulkStrings {
     }
   }
 
-  /** For pairs, as version 3 has them: an array for each. Scores are doubles there. */
+  /** The RESP3 encoding of pairs: an array for each, with scores as doubles. */
   get nestedChunks(): readonly Uint8Array[] {
     const hasScores = this.shape === "scores";
     let isSecond = false;
@@ -141,7 +139,7 @@ export class BulkStrings {
     });
   }
 
-  /** The next so many strings or arrays are the items of one. */
+  /** The next `length` items form a nested array. */
   beginArray(length: number): void {
     this.#at = this.#begin(star, length, 0);
     this.count += 1 - length;
@@ -165,37 +163,28 @@ export class BulkStrings {
     this.#end(this.#putText(this.#begin(dollar, text.length, text.length), text));
   }
 
-  /** A string, number or null, or an array or map of these. The shape is `"array"`. */
-  addReply(reply: Reply): void {
-    if (reply instanceof Uint8Array) {
-      this.add(reply, 0, reply.length);
-    } else if (typeof reply === "number" || typeof reply === "bigint") {
-      this.#addLine(`:${reply}`);
-    } else if (reply instanceof DoubleReply) {
-      const text = textOfDouble(reply);
-      this.#noteDifference(text.length);
-      this.addText(text);
-    } else if (reply === null || reply instanceof NullArray) {
-      this.#noteDifference(3);
-      this.#addLine(reply === null ? "$-1" : "*-1");
-    } else if (reply instanceof MapReply) {
-      this.beginMap(reply.items.length);
-      reply.items.forEach((item) => this.addReply(item));
-    } else {
-      const items = reply as readonly Reply[];
-      this.beginArray(items.length);
-      items.forEach((item) => this.addReply(item));
-    }
+  addInteger(value: number | bigint): void {
+    this.#addLine(`:${value}`);
   }
 
-  /** For what comes next, which has so many bytes. */
+  addDouble(text: string): void {
+    this.#noteDifference(text.length);
+    this.addText(text);
+  }
+
+  addNull(isArray: boolean): void {
+    this.#noteDifference(3);
+    this.#addLine(isArray ? "*-1" : "$-1");
+  }
+
+  /** Marks the next item, of this size, as one that differs in RESP3. */
   #noteDifference(sizeBytes: number): void {
-    this.#makeRoom(sizeBytes);
+    this.#reserve(sizeBytes);
     (this.#differences[this.#full.length] ??= []).push(this.#at);
   }
 
   #addLine(text: string): void {
-    this.#makeRoom(text.length);
+    this.#reserve(text.length);
     this.#end(this.#putText(this.#at, text));
   }
 
@@ -207,7 +196,7 @@ export class BulkStrings {
     return at + text.length;
   }
 
-  #makeRoom(sizeBytes: number): void {
+  #reserve(sizeBytes: number): void {
     if (this.#at + sizeBytes + overheadBytes > this.#chunk.length) {
       if (this.#at > 0) {
         this.#full.push(this.#chunk.subarray(0, this.#at));
@@ -221,7 +210,7 @@ export class BulkStrings {
 
   /** Writes the length; returns where so many bytes go. */
   #begin(marker: number, length: number, sizeBytes: number): number {
-    this.#makeRoom(sizeBytes);
+    this.#reserve(sizeBytes);
     const chunk = this.#chunk;
     let digits = 1;
     for (let bound = 10; bound <= length; bound *= 10) {
@@ -246,8 +235,8 @@ export class BulkStrings {
   }
 }
 
-/** A chunk in version 3, where the first line of what begins at `starts` is another. */
-function inNewForm(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
+/** Converts a chunk to RESP3, by replacing the first line of the items at `starts`. */
+function toResp3(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
   const changed = new Uint8Array(chunk.length);
   let at = 0;
   let to = 0;
@@ -256,8 +245,8 @@ function inNewForm(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
     to += start - at;
     at = chunk.indexOf(lineFeed, start) + 1;
     if (chunk[start + 1] === minus) {
-      changed.set(newNull, to);
-      to += newNull.length;
+      changed.set(resp3Null, to);
+      to += resp3Null.length;
     } else if (chunk[start] === star) {
       const pairs = utf8(`${Number(fromUtf8(chunk.subarray(start + 1, at))) / 2}\r\n`);
       changed[to++] = percent;

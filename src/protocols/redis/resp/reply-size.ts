@@ -1,4 +1,4 @@
-// How much memory a reply takes while it waits for its client.
+// Estimates the encoded size of a reply.
 
 import { BulkStrings } from "./bulk-strings.ts";
 import { ErrorReply, isList, type Reply } from "./reply.ts";

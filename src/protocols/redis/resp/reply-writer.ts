@@ -1,8 +1,8 @@
-// Writes replies as version 2 or 3 of the protocol has them.
+// Encodes replies in RESP2 or RESP3.
 
 import { Output } from "../../../net/listener/index.ts";
 import { BulkStrings } from "./bulk-strings.ts";
-import { textOfDouble } from "../commands/arguments/arguments.ts";
+import { textOfDouble } from "./doubles.ts";
 import {
   type BigNumberReply,
   type BooleanReply,
@@ -35,7 +35,7 @@ const markers = {
   verbatim: 0x3d,
 } as const;
 
-/** A message as whoever speaks that version reads it. */
+/** Encodes a pushed message. */
 export function encodePush(version: ProtocolVersion, items: readonly Reply[]): Uint8Array {
   const writer = new ReplyWriter();
   writer.version = version;
@@ -68,32 +68,32 @@ export class ReplyWriter extends Output {
   }
 
   #writeObject(reply: Exclude<Reply, Uint8Array | string | number | bigint | null>): void {
-    const isNew = this.version === 3;
+    const isResp3 = this.version === 3;
     if (isList(reply)) {
       this.#items(markers.array, reply.length, reply);
     } else if (reply instanceof ErrorReply) {
       this.#line(markers.error, reply.message.replace(/[\r\n]+/g, " "));
     } else if (reply instanceof NullArray) {
-      this.text(isNew ? "_\r\n" : "*-1\r\n");
+      this.text(isResp3 ? "_\r\n" : "*-1\r\n");
     } else if (reply instanceof DoubleReply) {
-      this.#double(textOfDouble(reply), isNew);
+      this.#double(textOfDouble(reply), isResp3);
     } else if (reply instanceof MapReply) {
       const { items } = reply;
-      this.#items(isNew ? markers.map : markers.array, items.length / (isNew ? 2 : 1), items);
+      this.#items(isResp3 ? markers.map : markers.array, items.length / (isResp3 ? 2 : 1), items);
     } else if (reply instanceof SetReply) {
-      this.#items(isNew ? markers.set : markers.array, reply.items.length, reply.items);
+      this.#items(isResp3 ? markers.set : markers.array, reply.items.length, reply.items);
     } else if (reply instanceof PairsReply) {
-      this.#pairs(reply.items, isNew);
+      this.#pairs(reply.items, isResp3);
     } else if (reply instanceof KeyedReply) {
-      if (isNew) {
+      if (isResp3) {
         this.#items(markers.map, reply.items.length / 2, reply.items);
       } else {
         this.#pairs(reply.items, true);
       }
     } else if (reply instanceof BulkStrings) {
-      this.#strings(reply, isNew);
+      this.#strings(reply, isResp3);
     } else {
-      this.#writeScalar(reply, isNew);
+      this.#writeScalar(reply, isResp3);
     }
   }
 
@@ -107,8 +107,8 @@ export class ReplyWriter extends Output {
   }
 
   /** In pieces: a joined text would be copied once more. */
-  #double(text: string, isNew: boolean): void {
-    if (isNew) {
+  #double(text: string, isResp3: boolean): void {
+    if (isResp3) {
       this.ascii(",");
     } else {
       this.decimalLine(markers.bulk, text.length);
@@ -117,10 +117,10 @@ export class ReplyWriter extends Output {
     this.ascii(lineEnd);
   }
 
-  #writeScalar(reply: BooleanReply | BigNumberReply | VerbatimReply, isNew: boolean): void {
+  #writeScalar(reply: BooleanReply | BigNumberReply | VerbatimReply, isResp3: boolean): void {
     if (reply.kind === "boolean") {
-      this.ascii(isNew ? `#${reply.value ? "t" : "f"}\r\n` : `:${Number(reply.value)}\r\n`);
-    } else if (!isNew) {
+      this.ascii(isResp3 ? `#${reply.value ? "t" : "f"}\r\n` : `:${Number(reply.value)}\r\n`);
+    } else if (!isResp3) {
       this.#bulk(Buffer.from(reply.text));
     } else if (reply.kind === "bigNumber") {
       this.text(`(${reply.text}${lineEnd}`);
@@ -129,13 +129,13 @@ export class ReplyWriter extends Output {
     }
   }
 
-  #strings(strings: BulkStrings, isNew: boolean): void {
+  #strings(strings: BulkStrings, isResp3: boolean): void {
     const { shape, count } = strings;
     const hasPairs = shape === "pairs" || shape === "scores";
-    const isNested = isNew && hasPairs;
-    const marker = isNew && !hasPairs ? markers[shape] : markers.array;
-    this.decimalLine(marker, isNested || (isNew && shape === "map") ? count / 2 : count);
-    const chunks = isNested ? strings.nestedChunks : isNew ? strings.newChunks : strings.chunks;
+    const isNested = isResp3 && hasPairs;
+    const marker = isResp3 && !hasPairs ? markers[shape] : markers.array;
+    this.decimalLine(marker, isNested || (isResp3 && shape === "map") ? count / 2 : count);
+    const chunks = isNested ? strings.nestedChunks : isResp3 ? strings.resp3Chunks : strings.chunks;
     for (const chunk of chunks) {
       this.bytes(chunk);
     }

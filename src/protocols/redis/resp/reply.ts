@@ -1,4 +1,4 @@
-// What a command answers, apart from the version of the protocol that a client speaks.
+// The replies of commands, independent of the version of RESP.
 //
 //   Uint8Array            a bulk string
 //   string                a simple string: "OK"
@@ -7,9 +7,7 @@
 //   a list                an array
 //   the classes below     what looks different in RESP2 and RESP3, and errors
 
-import { utf8 } from "../../../base/index.ts";
-
-import { StacklessError } from "../../../base/index.ts";
+import { StacklessError, utf8 } from "../../../base/index.ts";
 import type { BulkStrings } from "./bulk-strings.ts";
 
 export type Reply =
@@ -81,7 +79,7 @@ export class DoubleReply {
   }
 }
 
-/** Keys and values in turn; a flat array in RESP2. */
+/** Keys and values, interleaved; a flat array in RESP2. */
 export class MapReply {
   readonly kind = "map";
   readonly items: readonly Reply[];
@@ -101,7 +99,7 @@ export class SetReply {
   }
 }
 
-/** Members and scores in turn: a flat array in RESP2, an array of pairs in RESP3. */
+/** Members and scores, interleaved: a flat array in RESP2, an array of pairs in RESP3. */
 export class PairsReply {
   readonly kind = "pairs";
   readonly items: readonly Reply[];
@@ -111,7 +109,7 @@ export class PairsReply {
   }
 }
 
-/** Keys and values in turn: an array of pairs in RESP2, a map in RESP3. */
+/** Keys and values, interleaved: an array of pairs in RESP2, a map in RESP3. */
 export class KeyedReply {
   readonly kind = "keyed";
   readonly items: readonly Reply[];
@@ -148,11 +146,11 @@ export function integerReplyOf(value: number): number | bigint {
 }
 
 export function mapReplyOf(fields: Readonly<Record<string, Reply>>): MapReply {
-  return new MapReply(inTurns(Object.keys(fields), utf8, (name) => fields[name] as Reply));
+  return new MapReply(interleave(Object.keys(fields), utf8, (name) => fields[name] as Reply));
 }
 
 /** Two items for each element. `flatMap` would take longer than reading them from the store. */
-export function inTurns<T>(
+export function interleave<T>(
   elements: readonly T[],
   first: (element: T) => Reply,
   second: (element: T) => Reply,

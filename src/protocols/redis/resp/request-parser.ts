@@ -1,13 +1,12 @@
-// Reads requests from the bytes of a connection: arrays of bulk strings, and inline lines as people
-// type them.
+// Parses RESP requests incrementally: arrays of bulk strings, and inline commands.
 //
-// Arguments are views of the chunks that the socket gave. One that comes in several reads gets a
-// buffer of its own, which the later reads fill directly.
+// Arguments are views of the socket's chunks. One that spans several reads gets a buffer of its
+// own, which the later reads fill directly.
 
 import { emptyBytes, Fifo } from "../../../base/index.ts";
 import { splitInline } from "./inline-request.ts";
 
-/** Why the connection ends, in Redis' words. */
+/** Ends the connection. The message is that of Redis. */
 export class ProtocolError extends Error {
   override name = "ProtocolError";
 }
@@ -16,7 +15,7 @@ export interface Request {
   readonly name: Uint8Array;
   /** Without the name. */
   readonly args: readonly Uint8Array[];
-  /** There was more than is taken at a time, and the arguments are gone. */
+  /** It exceeded the size limit, and its arguments were discarded. */
   readonly isTooLarge: boolean;
   /** It is too large only for the memory that was free when it came. */
   readonly lackedMemory?: boolean;
@@ -27,8 +26,8 @@ export const limits = {
   argumentsMax: 0x7fff_ffff,
   bulkBytesMax: 512 * 1024 * 1024,
   /** Before a client has logged in. */
-  strangersArgumentsMax: 10,
-  strangersBulkBytesMax: 16 * 1024,
+  anonymousArgumentsMax: 10,
+  anonymousBulkBytesMax: 16 * 1024,
 } as const;
 
 /** What is kept in memory of one request, or of one transaction that is being sent. */
@@ -75,14 +74,14 @@ export class RequestParser {
   /** Of it and of the line end behind it. */
   #bulkBytesMissing = 0;
   #bulkAt = 0;
-  /** Length of the argument for which there is no room; -1 for none. */
+  /** The length of the argument that exceeds the capacity; -1 for none. */
   #awaitedLength = -1;
 
   get isBetweenRequests(): boolean {
     return this.#argsMissing === 0;
   }
 
-  /** Length of the argument that waits for room; undefined if none does. */
+  /** The length of the argument that waits for capacity, if any. */
   get awaitedLength(): number | undefined {
     return this.#awaitedLength < 0 ? undefined : this.#awaitedLength;
   }
@@ -102,7 +101,7 @@ export class RequestParser {
     return this.#requestBytes + this.#line.length;
   }
 
-  /** Memory that both take. A client may send a byte at a time. */
+  /** The memory of both, with an overhead for each chunk: a client may send a byte at a time. */
   get heldBytes(): number {
     return this.waitingBytes + this.#chunks.length * argumentOverheadBytes + this.unfinishedBytes;
   }
@@ -110,7 +109,7 @@ export class RequestParser {
   /** The chunk belongs to the parser, and must not change. */
   feed(chunk: Buffer): void {
     if (this.#at === this.#chunk.length && this.#chunks.length === 0) {
-      this.#turnTo(chunk);
+      this.#setChunk(chunk);
     } else {
       this.#chunks.push(chunk);
       this.#chunksBytes += chunk.length;
@@ -178,7 +177,7 @@ export class RequestParser {
     if (Number.isNaN(count) || count > limits.argumentsMax) {
       throw new ProtocolError("invalid multibulk length");
     }
-    if (!this.isTrusted && count > limits.strangersArgumentsMax) {
+    if (!this.isTrusted && count > limits.anonymousArgumentsMax) {
       throw new ProtocolError("unauthenticated multibulk length");
     }
     this.#argsMissing = Math.max(0, count);
@@ -197,7 +196,10 @@ export class RequestParser {
     const requestBytes = this.#requestBytes + length + argumentOverheadBytes;
     if (requestBytes > requestBytesMax || this.#isTooLarge) {
       this.dropRequest();
-    } else if (requestBytes > this.roomBytes || this.#lacksRoomFor(length, requestBytes)) {
+    } else if (
+      requestBytes > this.roomBytes ||
+      this.#exceedsArrivalCapacity(length, requestBytes)
+    ) {
       this.#awaitedLength = length;
       return false;
     } else {
@@ -221,10 +223,10 @@ export class RequestParser {
     return this.#continueBulk();
   }
 
-  #lacksRoomFor(length: number, requestBytes: number): boolean {
+  #exceedsArrivalCapacity(length: number, requestBytes: number): boolean {
     return (
       requestBytes > this.arrivingRoomBytes &&
-      // Strangers could keep the turns from others, and their requests are short anyway.
+      // Anonymous clients could hold up the queue for others, and their requests are short anyway.
       this.isTrusted &&
       (this.#awaitedLength >= 0 || length > this.waitingBytes)
     );
@@ -248,7 +250,7 @@ export class RequestParser {
     if (!(length >= 0 && length <= limits.bulkBytesMax)) {
       throw new ProtocolError("invalid bulk length");
     }
-    if (!this.isTrusted && length > limits.strangersBulkBytesMax) {
+    if (!this.isTrusted && length > limits.anonymousBulkBytesMax) {
       throw new ProtocolError("unauthenticated bulk length");
     }
     return length;
@@ -298,7 +300,7 @@ export class RequestParser {
     } else if (!this.#isTooLarge) {
       const [first, second] = this.#args;
       if (first === undefined) {
-        // A list that is added to takes room for 17 elements.
+        // An array that is pushed to reserves 17 elements.
         this.#args = [bytes];
       } else if (second === undefined) {
         this.#args = [first, bytes];
@@ -363,15 +365,15 @@ export class RequestParser {
     const chunk = this.#chunks.shift();
     if (chunk === undefined) {
       // The connection may stay idle for long.
-      this.#turnTo(noChunk);
+      this.#setChunk(noChunk);
       return false;
     }
     this.#chunksBytes -= chunk.length;
-    this.#turnTo(chunk);
+    this.#setChunk(chunk);
     return true;
   }
 
-  #turnTo(chunk: Buffer): void {
+  #setChunk(chunk: Buffer): void {
     this.#chunk = chunk;
     this.#buffer = undefined;
     this.#at = 0;

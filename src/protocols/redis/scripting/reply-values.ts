@@ -1,7 +1,7 @@
 // Replies of commands as values of Lua.
 
 import { utf8 } from "../../../base/index.ts";
-import { textOfDouble } from "../commands/arguments/arguments.ts";
+import { textOfDouble } from "../resp/doubles.ts";
 import {
   DoubleReply,
   ErrorReply,

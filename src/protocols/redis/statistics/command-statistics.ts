@@ -1,10 +1,10 @@
-// What INFO tells of commands and errors: counted since the start, or since CONFIG RESETSTAT.
+// Calls and errors by command for INFO, since the start or since CONFIG RESETSTAT.
 
 import type { CallCounts } from "../commands/scripts/called-commands.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 
-/** Scripts make up codes of errors; others are counted together. */
+/** Scripts can invent error codes; those beyond this many are counted together. */
 const errorCodesMax = 128;
 const otherErrors = "OTHER";
 

@@ -1,13 +1,13 @@
-// How long something took, time after time, in steps of an eighth of a power of two: a percentile
-// is at most 12.5% too high.
+// A histogram of durations with eight buckets for each power of two, so that a percentile is at
+// most 12.5% too high.
 
-const stepsPerPower = 8;
+const bucketsPerPower = 8;
 /** Up to 2^31 microseconds, half an hour. */
 const powersMax = 31;
 const microsecondsMax = 2 ** powersMax - 1;
 
 export class LatencyHistogram {
-  readonly #counts = new Float64Array(powersMax * stepsPerPower);
+  readonly #counts = new Float64Array(powersMax * bucketsPerPower);
   #count = 0;
 
   get count(): number {
@@ -19,8 +19,8 @@ export class LatencyHistogram {
     const whole = Math.max(1, Math.min(microseconds, microsecondsMax)) | 0;
     const power = 31 - Math.clz32(whole);
     const rest = whole - (1 << power);
-    const step = power < 3 ? rest << (3 - power) : rest >> (power - 3);
-    const at = power * stepsPerPower + step;
+    const bucket = power < 3 ? rest << (3 - power) : rest >> (power - 3);
+    const at = power * bucketsPerPower + bucket;
     this.#counts[at] = (this.#counts[at] as number) + count;
     this.#count += count;
   }
@@ -32,20 +32,20 @@ export class LatencyHistogram {
     for (let at = 0; at < this.#counts.length; at++) {
       count += this.#counts[at] as number;
       if (count > 0 && count >= wanted) {
-        const power = Math.floor(at / stepsPerPower);
-        return 2 ** power * (1 + ((at % stepsPerPower) + 1) / stepsPerPower);
+        const power = Math.floor(at / bucketsPerPower);
+        return 2 ** power * (1 + ((at % bucketsPerPower) + 1) / bucketsPerPower);
       }
     }
     return 0;
   }
 
-  /** Bounds, powers of two, and how many took no longer, from the first that took any to all. */
+  /** Cumulative counts by powers of two, from the first that is not 0 up to the total. */
   cumulative(): readonly (readonly [microseconds: number, count: number])[] {
     const rows: (readonly [number, number])[] = [];
     let count = 0;
     for (let power = 0; power < powersMax && count < this.#count; power++) {
-      const from = power * stepsPerPower;
-      const added = this.#counts.subarray(from, from + stepsPerPower).reduce((a, b) => a + b, 0);
+      const from = power * bucketsPerPower;
+      const added = this.#counts.subarray(from, from + bucketsPerPower).reduce((a, b) => a + b, 0);
       count += added;
       if (count > 0) {
         rows.push([2 ** (power + 1), count]);

@@ -1,4 +1,4 @@
-// Figures of INFO that only repeated looks can tell. Asking for them changes nothing.
+// Samples the rates and the peak size that INFO reports, once a second.
 
 import type { Clock, Timer } from "../../../base/index.ts";
 
@@ -11,9 +11,9 @@ export interface Traffic {
 }
 
 export interface Sampled {
-  /** Nobody asks while there are none, and the member is left alone. */
+  /** Without clients sampling stops, so that an idle member has no timer. */
   hasClients(): boolean;
-  /** So far. */
+  /** Cumulative. */
   traffic(): Traffic;
   sizeBytes(): number;
 }
@@ -37,7 +37,7 @@ export class Samples {
     return this.#peakBytes;
   }
 
-  /** To be called when a client has come. */
+  /** Call it when a client connects. */
   start(): void {
     if (this.#timer !== undefined) {
       return;

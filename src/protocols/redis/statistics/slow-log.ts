@@ -1,10 +1,9 @@
-// SLOWLOG: the last commands of this member's clients that took long to answer.
+// SLOWLOG: the latest slow commands of this member's clients.
 //
-// If the disks are slow, or very many commands arrive at once, nearly every command is such a one.
-// Those that are answered together have waited together. So of many that are answered in one turn
-// of the event loop, each kind of command has one entry, that of the slowest: the one that held the
-// others up is not lost among them. An entry has short copies, and becomes a reply when somebody
-// asks for it.
+// If the disks are slow, or very many commands arrive at once, nearly every command is slow, and
+// those that are answered together have waited together. So of many that are answered in one tick
+// of the event loop only the slowest of each name is logged: the one that held the others up is not
+// lost among them. An entry keeps short copies, and becomes a reply on demand.
 
 import { type Clock, concatBytes, utf8 } from "../../../base/index.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -12,8 +11,8 @@ import { shownArguments } from "./shown-arguments.ts";
 
 const argumentsMax = 32;
 const argumentBytesMax = 128;
-/** Beyond so many in one turn only kinds of commands are told apart. */
-const turnCommandsMax = 8;
+/** Beyond this many in one tick only the slowest of each name is kept. */
+const tickCommandsMax = 8;
 
 export interface SlowCommand {
   /** In lower case. */
@@ -45,8 +44,8 @@ export class SlowLog {
   #entriesMax = 128;
   /** The newest last. */
   #entries: Entry[] = [];
-  /** Those of this turn: the first ones, and the slowest of each name among the others. */
-  #noted: SlowCommand[] = [];
+  /** Those of this tick: the first ones, and the slowest of each name among the others. */
+  #pending: SlowCommand[] = [];
   readonly #slowest = new Map<string, SlowCommand>();
   #nextId = 0;
 
@@ -55,30 +54,30 @@ export class SlowLog {
   }
 
   get length(): number {
-    this.#settle();
+    this.#flush();
     return this.#entries.length;
   }
 
   set entriesMax(entriesMax: number) {
     this.#entriesMax = entriesMax;
-    this.#settle();
+    this.#flush();
   }
 
   wants(name: string, microseconds: number): boolean {
     return (
       this.thresholdMicroseconds >= 0 &&
       microseconds >= this.thresholdMicroseconds &&
-      (this.#noted.length < turnCommandsMax ||
+      (this.#pending.length < tickCommandsMax ||
         microseconds > (this.#slowest.get(name)?.microseconds ?? -1))
     );
   }
 
   add(command: SlowCommand): void {
-    if (this.#noted.length === 0) {
-      this.#clock.soon(() => this.#settle());
+    if (this.#pending.length === 0) {
+      this.#clock.soon(() => this.#flush());
     }
-    if (this.#noted.length < turnCommandsMax) {
-      this.#noted.push(command);
+    if (this.#pending.length < tickCommandsMax) {
+      this.#pending.push(command);
     } else {
       this.#slowest.set(command.name, command);
     }
@@ -94,15 +93,15 @@ export class SlowLog {
   }
 
   reset(): void {
-    this.#settle();
+    this.#flush();
     this.#entries = [];
   }
 
-  #settle(): void {
-    for (const command of [...this.#noted, ...this.#slowest.values()]) {
+  #flush(): void {
+    for (const command of [...this.#pending, ...this.#slowest.values()]) {
       this.#entries.push(entryOf(this.#nextId++, command));
     }
-    this.#noted = [];
+    this.#pending = [];
     this.#slowest.clear();
     this.#entries.splice(0, Math.max(0, this.#entries.length - this.#entriesMax));
   }

@@ -1,11 +1,11 @@
-// What one entry of the log has changed under one prefix. All clients with that prefix share it,
-// and those with the same rights share the message too.
+// The keys under one prefix that one entry of the log has changed, for BCAST mode. All clients with
+// that prefix share it, and those with the same permissions share the message too.
 
 import type { ClientAccess } from "../acl/client-access.ts";
 import { Invalidation } from "./invalidation.ts";
 
 export interface ChangedKey {
-  /** Its place among the events of the entry. */
+  /** Its index among the events of the entry. */
   readonly at: number;
   readonly key: Uint8Array;
   /** The key, with a character for each byte. */
@@ -18,7 +18,7 @@ export class Broadcast {
   readonly prefix: string;
   /** In their order; not empty. */
   readonly keys: readonly ChangedKey[];
-  /** Tells it from all others of its prefix. */
+  /** Unique within its prefix. */
   readonly #id: string;
   /** Of the runs of broadcasts that end with this one. */
   readonly #messages = new Map<string, Invalidation | undefined>();
@@ -30,7 +30,7 @@ export class Broadcast {
     this.#id = `${time}.${keys[0]?.at}.${keys.length}`;
   }
 
-  /** What came before that place, and the rest. */
+  /** Splits it into what came before that position, and the rest. */
   split(time: number, at: number): readonly [Broadcast | undefined, Broadcast | undefined] {
     if (time !== this.time) {
       return time > this.time ? [this, undefined] : [undefined, this];

@@ -1,4 +1,4 @@
-// The message that keys have changed, encoded once for each version of the protocol.
+// An invalidation message, encoded once for each version of RESP.
 
 import { utf8 } from "../../../base/index.ts";
 import { encodePush, type ProtocolVersion } from "../resp/reply-writer.ts";

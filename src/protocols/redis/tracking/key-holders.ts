@@ -1,5 +1,5 @@
-// Which clients hold which keys. Most keys are held by one client, so there is a set of clients
-// only for those that several hold.
+// The tracking table: which clients cache which keys. Most keys have one holder, so a set is made
+// only for those with several.
 
 import { NameMap } from "../name-map.ts";
 
@@ -29,8 +29,7 @@ export class KeyHolders<Holder extends object> {
   }
 
   /**
-   * Up to `count` keys, those that came first. To be asked for many at a time: each time all is
-   * passed that was deleted before them.
+   * The `count` oldest keys. Ask for many at a time: each call iterates past all deleted entries.
    */
   oldest(count: number): string[] {
     const oldest: string[] = [];

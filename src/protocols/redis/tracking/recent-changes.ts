@@ -1,19 +1,19 @@
-// The changes of this turn of the event loop, by key. A client learns which keys its script has
-// read when later entries of the log may have been applied, and finds their changes here.
+// The changes of this tick of the event loop, by key. The keys that a script has read become known
+// only when later entries of the log may have been applied, and their changes are found here.
 
 import type { Clock } from "../../../base/index.ts";
 import { NameMap } from "../name-map.ts";
 
 export interface Change {
   readonly time: number;
-  /** Its place among the events told at that time. */
+  /** Its index among the events of that time. */
   readonly at: number;
   /** Undefined when any key may have changed. */
   readonly name: string | undefined;
 }
 
 export class RecentChanges {
-  /** Clients with scripts under way. Without any, nothing is kept. */
+  /** Clients with pending scripts. Without any, nothing is kept. */
   readonly clients = new Set<object>();
   readonly #clock: Pick<Clock, "soon">;
   #byName = new NameMap<Change[]>();
@@ -42,7 +42,7 @@ export class RecentChanges {
     this.#byName.set(name, changes);
   }
 
-  /** Those from a place on; undefined if they are not known any more. */
+  /** The changes from a position on; undefined if they are no longer known. */
   of(names: readonly string[], time: number, at: number): readonly Change[] | undefined {
     return names.length > 0 && time <= this.#forgottenTime
       ? undefined

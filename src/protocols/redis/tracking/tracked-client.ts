@@ -1,9 +1,9 @@
-// A client that caches what it reads, and what it must be told.
+// A client with CLIENT TRACKING on: orders its invalidations among its replies.
 //
-// The promise: a change is told before the reply to any command that was executed after it, and
-// after the reply to any that was executed before. So changes that come while a command is under
-// way wait until it is known where the command stood among them. A write's place is told by its
-// outcome, a read's by what had been told when it ran.
+// The guarantee: an invalidation is sent before the reply to any command that was executed after
+// the change, and after the reply to any that was executed before. So changes that arrive while a
+// command is pending wait until its position among them is known. That of a write comes from its
+// outcome, that of a read from the changes that had been published when it ran.
 
 import type { StateBudget } from "../../../admission/index.ts";
 import { type Clock, utf8 } from "../../../base/index.ts";
@@ -21,7 +21,7 @@ import type { Change } from "./recent-changes.ts";
 import type { CachingClient, Tracking } from "./tracking.ts";
 
 const ofAllKeys = new Invalidation(null);
-/** Changes that wait for a command. If there are more, the client is told that all has changed. */
+/** Changes that wait for a command. With more, all keys of the client are invalidated. */
 const waitingMax = 10_000;
 
 /** A connection that may get invalidations, its own or redirected ones. */
@@ -45,27 +45,27 @@ export interface TrackingOptions {
   readonly isBroadcast: boolean;
   /** Which reads count: all, those after CLIENT CACHING yes, or all but those after `no`. */
   readonly choice: "all" | "optin" | "optout";
-  /** The client does not hear of its own changes. */
+  /** NOLOOP: the client gets no invalidations for its own writes. */
   readonly isNoLoop: boolean;
-  /** The id of the client that hears instead; 0 for this one. */
+  /** The id of the client that gets the invalidations; 0 for this one. */
   readonly redirect: number;
 }
 
-/** Of the events of a command among those told at that time. */
-interface Place {
+/** The range of a command's events among those of that time. */
+interface LogPosition {
   readonly time: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** A command under way. */
-interface Step {
+/** A command whose reply has not been written. */
+interface PendingCommand {
   /** What its reply depends on, if the client may cache it. */
   keys: readonly string[] | "unknown";
   /** Whether it is a script whose reply may be cached. */
-  readonly tellsReads: boolean;
+  readonly reportsReads: boolean;
   /** Undefined until it is known when it was executed. */
-  place: Place | undefined;
+  position: LogPosition | undefined;
 }
 
 /** About what a prefix of a client takes. */
@@ -83,9 +83,9 @@ export class TrackedClient implements CachingClient {
   readonly #parts: Parts;
   readonly #tracking: Tracking;
   #readableKeys: ClientAccess["readableKeys"];
-  #steps: Step[] = [];
+  #pending: PendingCommand[] = [];
   #next = 0;
-  #isUnderWay = false;
+  #isExecuting = false;
   #isClosed = false;
   #waiting: Change[] = [];
   #waitingBroadcasts: Broadcast[] = [];
@@ -93,8 +93,8 @@ export class TrackedClient implements CachingClient {
   #broadcastKeyCount = 0;
   /** When changes came that were too many to wait. Any reply of that time may be outdated. */
   #dropped: { readonly fromTime: number; readonly toTime: number } | undefined;
-  /** Of the broadcasting way, by prefix: gathered until the next reply or turn. */
-  readonly #gathered = new Map<string, Broadcast[]>();
+  /** For BCAST mode, by prefix: batched until the next reply or tick. */
+  readonly #batched = new Map<string, Broadcast[]>();
 
   constructor(owner: Owner, parts: Parts, options: TrackingOptions) {
     this.#owner = owner;
@@ -134,44 +134,47 @@ export class TrackedClient implements CachingClient {
 
   /** Commands on data are executed from now on. `end` must follow. */
   begin(commands: readonly DataCommand[], isTransaction = false): OnExecuted {
-    this.#isUnderWay = true;
+    this.#isExecuting = true;
     this.#next = 0;
     this.#broadcastKeyCount = 0;
-    this.#steps = commands.map((command, at) => {
+    this.#pending = commands.map((command, at) => {
       const isCached = this.#isCached(isTransaction || at === 0);
       const keys = isCached ? cacheableKeys(command) : [];
       for (const key of keys) {
         this.#tracking.beginReading(key, this);
       }
-      const tellsReads = isCached && isScript(command);
-      if (tellsReads) {
+      const reportsReads = isCached && isScript(command);
+      if (reportsReads) {
         this.#tracking.recent.clients.add(this);
       }
-      return { keys, tellsReads, place: undefined };
+      return { keys, reportsReads, position: undefined };
     });
     return (at, changes, index, called) => {
-      const step = this.#steps[at];
-      if (step === undefined) {
+      const pending = this.#pending[at];
+      if (pending === undefined) {
         return;
       }
-      step.place = changes === undefined ? this.#now() : this.#placeIn(changes, index);
-      if (step.tellsReads) {
+      pending.position = changes === undefined ? this.#now() : this.#positionIn(changes, index);
+      if (pending.reportsReads) {
         const read = called?.reads.keysOf(index);
-        step.keys = read === undefined ? [] : this.#follow(read, step.place);
+        pending.keys = read === undefined ? [] : this.#trackReads(read, pending.position);
       }
     };
   }
 
   /** The keys that a script has read are tracked, whatever it declares. */
-  #follow(read: readonly Uint8Array[] | "tooMany", place: Place): Step["keys"] {
+  #trackReads(
+    read: readonly Uint8Array[] | "tooMany",
+    position: LogPosition,
+  ): PendingCommand["keys"] {
     if (read === "tooMany") {
       return "unknown";
     }
     const names = read.map(latin1);
     const unexpected = names.filter((name) => this.#tracking.beginReading(name, this));
-    const missed = this.#tracking.recent.of(unexpected, place.time, place.to);
+    const missed = this.#tracking.recent.of(unexpected, position.time, position.to);
     if (missed === undefined || missed.length + this.#waiting.length > waitingMax) {
-      this.#drop(place.time, this.#tracking.time);
+      this.#drop(position.time, this.#tracking.time);
     } else if (missed.length > 0) {
       this.#waiting = this.#waiting.concat(missed).sort((a, b) => a.time - b.time || a.at - b.at);
     }
@@ -180,52 +183,52 @@ export class TrackedClient implements CachingClient {
 
   /** Before the reply to the command that is next. */
   beforeReply(): void {
-    const place = this.#steps[this.#next]?.place;
-    if (place !== undefined) {
-      this.#tellUntil(place.time, place.from, false);
+    const position = this.#pending[this.#next]?.position;
+    if (position !== undefined) {
+      this.#notifyUntil(position.time, position.from, false);
     }
-    this.#tellGathered();
+    this.#flushBroadcasts();
   }
 
   /** After it. */
   afterReply(): void {
-    const step = this.#steps[this.#next++];
-    if (step?.place === undefined) {
+    const pending = this.#pending[this.#next++];
+    if (pending?.position === undefined) {
       return;
     }
-    this.#tellUntil(step.place.time, step.place.to, true);
-    if (step.keys === "unknown") {
+    this.#notifyUntil(pending.position.time, pending.position.to, true);
+    if (pending.keys === "unknown") {
       this.#send(ofAllKeys);
       return;
     }
-    for (const key of step.keys) {
+    for (const key of pending.keys) {
       this.#tracking.remember(key, this);
     }
   }
 
-  /** Another command than CLIENT was answered, outside of MULTI: what was said of it is void. */
+  /** Resets CLIENT CACHING, after any other command than CLIENT outside of MULTI. */
   forgetChoice(): void {
     this.caching = undefined;
   }
 
-  /** Nothing is under way any more. */
+  /** No command is pending any more. */
   end(): void {
-    if (this.#isUnderWay) {
-      while (this.#next < this.#steps.length) {
+    if (this.#isExecuting) {
+      while (this.#next < this.#pending.length) {
         this.afterReply();
       }
-      this.#tellUntil(Number.POSITIVE_INFINITY, 0, false);
+      this.#notifyUntil(Number.POSITIVE_INFINITY, 0, false);
       this.#tracking.endReading(this);
-      this.#steps = [];
-      this.#isUnderWay = false;
+      this.#pending = [];
+      this.#isExecuting = false;
     }
-    this.#tellGathered();
+    this.#flushBroadcasts();
   }
 
   /** Of all keys, or of one that the client has read or is reading. */
   changed(change: Change): void {
-    if (!this.#isUnderWay) {
-      this.#tell(change, false);
+    if (!this.#isExecuting) {
+      this.#notify(change, false);
     } else if (this.#waiting.length < waitingMax) {
       this.#waiting.push(change);
     } else {
@@ -234,9 +237,9 @@ export class TrackedClient implements CachingClient {
   }
 
   /** Of keys with one of its prefixes. */
-  hear(broadcast: Broadcast): void {
-    if (!this.#isUnderWay) {
-      this.#gather(broadcast);
+  onBroadcast(broadcast: Broadcast): void {
+    if (!this.#isExecuting) {
+      this.#batch(broadcast);
     } else if (this.#broadcastKeyCount < waitingMax) {
       this.#broadcastKeyCount += broadcast.keys.length;
       this.#waitingBroadcasts.push(broadcast);
@@ -249,7 +252,7 @@ export class TrackedClient implements CachingClient {
     this.#dropped = { fromTime: Math.min(fromTime, this.#dropped?.fromTime ?? fromTime), toTime };
   }
 
-  /** Tells the client that a key which it has read may have changed. */
+  /** Invalidates a key that the client has read. */
   invalidate(name: string): void {
     if (this.#tracking.forget(name, this)) {
       this.#send(new Invalidation([Buffer.from(name, "latin1")]));
@@ -258,84 +261,86 @@ export class TrackedClient implements CachingClient {
 
   #isCached(isNext: boolean): boolean {
     const { choice, isBroadcast } = this.options;
-    const said = isNext ? this.caching : undefined;
-    return !isBroadcast && (choice === "optin" ? said === true : said !== false);
+    const caching = isNext ? this.caching : undefined;
+    return !isBroadcast && (choice === "optin" ? caching === true : caching !== false);
   }
 
   /** Of a read that runs at this moment. */
-  #now(): Place {
+  #now(): LogPosition {
     return { time: this.#tracking.time + 1, from: 0, to: 0 };
   }
 
-  #placeIn(changes: Changes, index: number): Place {
+  #positionIn(changes: Changes, index: number): LogPosition {
     const ends = changes.eventEnds ?? [];
     const time = this.#tracking.timeOf(changes);
     return { time, from: index === 0 ? 0 : (ends[index - 1] ?? 0), to: ends[index] ?? 0 };
   }
 
-  /** Tells what has waited and came before that place. */
-  #tellUntil(time: number, at: number, isOwn: boolean): void {
-    let told = 0;
+  /** Sends the waiting invalidations that come before that position. */
+  #notifyUntil(time: number, at: number, isOwn: boolean): void {
+    let count = 0;
     for (const change of this.#waiting) {
       if (change.time > time || (change.time === time && change.at >= at)) {
         break;
       }
-      this.#tell(change, isOwn);
-      told++;
+      this.#notify(change, isOwn);
+      count++;
     }
-    if (told > 0) {
-      this.#waiting.splice(0, told);
+    if (count > 0) {
+      this.#waiting.splice(0, count);
     }
     if (this.#waitingBroadcasts.length > 0) {
-      this.#gatherUntil(time, at, isOwn);
+      this.#batchUntil(time, at, isOwn);
     }
     if (this.#dropped !== undefined && time >= this.#dropped.fromTime) {
       this.#dropped = time > this.#dropped.toTime ? undefined : this.#dropped;
-      this.#tell({ time, at, name: undefined }, false);
+      this.#notify({ time, at, name: undefined }, false);
     }
   }
 
-  #gatherUntil(time: number, at: number, isOwn: boolean): void {
+  #batchUntil(time: number, at: number, isOwn: boolean): void {
     const waiting = this.#waitingBroadcasts;
     const later = waiting.findIndex((each) => each.time > time);
-    const rests = waiting.splice(0, later < 0 ? waiting.length : later).flatMap((broadcast) => {
-      const [before, rest] = broadcast.split(time, at);
-      if (before !== undefined && !(isOwn && this.options.isNoLoop)) {
-        this.#gather(before);
-      }
-      return rest ?? [];
-    });
-    if (rests.length > 0) {
-      this.#waitingBroadcasts = [...rests, ...waiting];
+    const remainders = waiting
+      .splice(0, later < 0 ? waiting.length : later)
+      .flatMap((broadcast) => {
+        const [before, rest] = broadcast.split(time, at);
+        if (before !== undefined && !(isOwn && this.options.isNoLoop)) {
+          this.#batch(before);
+        }
+        return rest ?? [];
+      });
+    if (remainders.length > 0) {
+      this.#waitingBroadcasts = [...remainders, ...waiting];
     }
   }
 
-  #tell({ name }: Change, isOwn: boolean): void {
+  #notify({ name }: Change, isOwn: boolean): void {
     if (name === undefined) {
-      this.#gathered.clear();
+      this.#batched.clear();
       this.#send(ofAllKeys);
     } else if (!(isOwn && this.options.isNoLoop)) {
       this.invalidate(name);
     }
   }
 
-  #gather(broadcast: Broadcast): void {
-    if (this.#gathered.size === 0 && !this.#isUnderWay) {
-      this.#parts.clock.soon(() => this.#tellGathered());
+  #batch(broadcast: Broadcast): void {
+    if (this.#batched.size === 0 && !this.#isExecuting) {
+      this.#parts.clock.soon(() => this.#flushBroadcasts());
     }
-    const run = this.#gathered.get(broadcast.prefix) ?? [];
+    const run = this.#batched.get(broadcast.prefix) ?? [];
     run.push(broadcast);
-    this.#gathered.set(broadcast.prefix, run);
+    this.#batched.set(broadcast.prefix, run);
   }
 
-  #tellGathered(): void {
-    for (const run of this.#gathered.values()) {
+  #flushBroadcasts(): void {
+    for (const run of this.#batched.values()) {
       const message = Broadcast.messageOf(run, this.#owner.access);
       if (message !== undefined) {
         this.#send(message);
       }
     }
-    this.#gathered.clear();
+    this.#batched.clear();
   }
 
   #send(message: Invalidation): void {

@@ -1,9 +1,9 @@
-// Client-side caching: clients keep what they have read, and are told when it changes.
+// Client-side caching: clients keep what they have read, and get an invalidation when it changes.
 //
-// In the ordinary way the member remembers which client has read which keys; the first change of a
-// key is told to them, and forgotten. In the broadcasting way nothing is remembered: a client hears
-// of all changes of keys with its prefixes. What is remembered is bounded. Keys that are dropped
-// are told to their clients as if they had changed.
+// In the default mode the member remembers which client has read which keys; the first change of a
+// key invalidates it, and it is forgotten. In BCAST mode nothing is remembered: a client gets all
+// changes of keys with its prefixes. The table is bounded, and evicted keys are invalidated as if
+// they had changed.
 //
 // As in Redis, keys are known by their names alone: a change in any database counts.
 
@@ -13,13 +13,13 @@ import { latin1 } from "../commands/arguments/arguments.ts";
 import type { ChangeFeed, Changes } from "../executor/contract.ts";
 import { unknownChanges } from "../executor/change-feed.ts";
 import { Broadcast, type ChangedKey } from "./broadcast.ts";
-import { IsolationWatch } from "./isolation-watch.ts";
+import { PartitionDetector } from "./partition-detector.ts";
 import { KeyHolders } from "./key-holders.ts";
 import { type Change, RecentChanges } from "./recent-changes.ts";
 
-/** When there is too much, one of so many parts is dropped at once. */
+/** Eviction drops one of this many parts of the table at once. */
 const droppedParts = 100;
-/** Forgotten in one turn of the event loop when a client leaves. */
+/** Released in one tick of the event loop when a client leaves. */
 const releasedKeysMax = 5_000;
 
 /** A client, as the tracking table notifies it. */
@@ -27,7 +27,7 @@ export interface CachingClient {
   /** All keys have changed, or one that the client has read or is reading. */
   changed(change: Change): void;
   /** Keys with one of its prefixes have changed. */
-  hear(broadcast: Broadcast): void;
+  onBroadcast(broadcast: Broadcast): void;
   /** The table drops a key that the client has read. */
   invalidate(name: string): void;
 }
@@ -42,18 +42,18 @@ export class Tracking {
   readonly #clients = new Set<CachingClient>();
   /** What clients have read before. */
   readonly #remembered = new KeyHolders<CachingClient>();
-  /** What clients read with the commands that are under way. */
+  /** What clients are reading with their pending commands. */
   readonly #beingRead = new KeyHolders<CachingClient>();
-  /** Clients in the broadcasting way, by prefix. */
+  /** The clients in BCAST mode, by prefix. */
   readonly #prefixes = new Map<string, Set<CachingClient>>();
   /** Of the prefixes, so that a key is looked up once for each. */
   #prefixLengths: readonly number[] = [];
-  /** Counts what was told. */
+  /** A logical clock, which counts the entries of the change feed. */
   #time = 0;
   #keysMax = Number.POSITIVE_INFINITY;
   #times = new WeakMap<Changes, number>();
-  #stopFollowing: (() => void) | undefined;
-  #isolation: IsolationWatch | undefined;
+  #unsubscribe: (() => void) | undefined;
+  #isolation: PartitionDetector | undefined;
 
   constructor(
     changes: ChangeFeed,
@@ -83,15 +83,15 @@ export class Tracking {
     return this.#time;
   }
 
-  /** When `changes` was told. */
+  /** The logical time of `changes`. */
   timeOf(changes: Changes): number {
     return this.#times.get(changes) ?? this.#time;
   }
 
   join(client: CachingClient): void {
     this.#clients.add(client);
-    this.#stopFollowing ??= this.#changes.subscribe((changes) => this.#onChanges(changes));
-    this.#isolation ??= new IsolationWatch(this.#member, this.#clock, () =>
+    this.#unsubscribe ??= this.#changes.subscribe((changes) => this.#onChanges(changes));
+    this.#isolation ??= new PartitionDetector(this.#member, this.#clock, () =>
       this.#onChanges(unknownChanges()),
     );
   }
@@ -99,8 +99,8 @@ export class Tracking {
   leave(client: CachingClient): void {
     this.#clients.delete(client);
     if (this.#clients.size === 0) {
-      this.#stopFollowing?.();
-      this.#stopFollowing = undefined;
+      this.#unsubscribe?.();
+      this.#unsubscribe = undefined;
       this.#isolation?.stop();
       this.#isolation = undefined;
       this.#remembered.clear();
@@ -217,7 +217,7 @@ export class Tracking {
     for (const [prefix, keys] of byPrefix) {
       const broadcast = new Broadcast(this.#time, prefix, keys);
       for (const client of this.#prefixes.get(prefix) ?? []) {
-        client.hear(broadcast);
+        client.onBroadcast(broadcast);
       }
     }
     byPrefix.clear();

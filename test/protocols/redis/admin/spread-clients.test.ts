@@ -6,7 +6,7 @@ import { SeededRng, toMemberId, utf8 } from "../../../../src/base/index.ts";
 import { connect } from "../../../../src/client/transport/index.ts";
 import { StateBudget } from "../../../../src/admission/index.ts";
 import { RemoteSubscribers } from "../../../../src/protocols/redis/pubsub/remote-subscribers.ts";
-import { SubscriberNews } from "../../../../src/protocols/redis/pubsub/subscriber-news.ts";
+import { SubscriberAnnouncer } from "../../../../src/protocols/redis/pubsub/subscriber-announcer.ts";
 import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
@@ -219,15 +219,15 @@ it(`comes to the right counts after lost and late calls, and restarts (SEED=${se
       callBytesMax = Math.max(callBytesMax, bytes.length);
       if (isFaulty && rng.below(10) === 0) {
         after(50, () => reject(new Error("no answer")));
-        after(rng.below(2_000), () => rng.below(2) === 0 && remote.hear(bytes));
+        after(rng.below(2_000), () => rng.below(2) === 0 && remote.receive(bytes));
       } else {
-        after(rng.below(30), () => resolve(remote.hear(bytes)));
+        after(rng.below(30), () => resolve(remote.receive(bytes)));
       }
     });
   const peers = { own: toMemberId(1n), connected: () => [toMemberId(2n)], tell };
-  const channels = new Map<string, { sessions: { size: number } }>();
+  const channels = new Map<string, { subscribers: { size: number } }>();
   const audiences = { channels, patterns: new Map(), shardChannels: new Map() };
-  const news = new SubscriberNews(audiences, peers, clock);
+  const news = new SubscriberAnnouncer(audiences, peers, clock);
 
   for (let round = 0; round < 10; round++) {
     isFaulty = true;
@@ -237,7 +237,7 @@ it(`comes to the right counts after lost and late calls, and restarts (SEED=${se
         if (size === 0) {
           channels.delete(name);
         } else {
-          channels.set(name, { sessions: { size } });
+          channels.set(name, { subscribers: { size } });
         }
         news.changed("channels", name);
       }
@@ -247,7 +247,7 @@ it(`comes to the right counts after lost and late calls, and restarts (SEED=${se
     isFaulty = false;
     await pass(5_000);
     const counted = [...remote.names("channels")].map(
-      (name) => [name, { sessions: { size: remote.count("channels", utf8(name)) } }] as const,
+      (name) => [name, { subscribers: { size: remote.count("channels", utf8(name)) } }] as const,
     );
     expect(Object.fromEntries(counted)).toEqual(Object.fromEntries(channels));
   }

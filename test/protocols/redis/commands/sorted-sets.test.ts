@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { fromUtf8 } from "../../../../src/base/index.ts";
-import { formatDouble } from "../../../../src/protocols/redis/commands/arguments/arguments.ts";
+import { formatDouble } from "../../../../src/protocols/redis/resp/doubles.ts";
 import { checkLines } from "../support/command-lines.ts";
 import { CommandWorld } from "../support/command-world.ts";
 

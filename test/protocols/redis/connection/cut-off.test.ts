@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../../../src/base/index.ts";
-import { IsolationWatch } from "../../../../src/protocols/redis/tracking/isolation-watch.ts";
+import { PartitionDetector } from "../../../../src/protocols/redis/tracking/partition-detector.ts";
 import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
 import { RawClient, talk } from "../support/door-world.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
@@ -44,7 +44,7 @@ it("caches outlast an election, but not a longer loss of contact", () => {
     return { cancel: () => void due.pop() };
   };
   const onIsolated = vi.fn<() => void>();
-  const watch = new IsolationWatch(handle, { after }, onIsolated);
+  const watch = new PartitionDetector(handle, { after }, onIsolated);
   // A second each: with a Leader, with None, or Stalled.
   const told = "NNLNNNNNLSSL".split("").map((state) => {
     handle.standing.leader = state === "N" ? noMember : (1n as MemberId);

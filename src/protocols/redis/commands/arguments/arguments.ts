@@ -1,7 +1,7 @@
 // Arguments of commands: numbers and options as Redis reads them, and its errors for what is wrong.
 
-import { copyBytes, equalBytes, utf8 } from "../../../../base/index.ts";
-import { type DoubleReply, ErrorReply } from "../../resp/reply.ts";
+import { copyBytes, equalBytes } from "../../../../base/index.ts";
+import { ErrorReply } from "../../resp/reply.ts";
 
 export const syntaxError = "ERR syntax error";
 export const notAnInteger = "ERR value is not an integer or out of range";
@@ -80,8 +80,8 @@ export function optionOf(arg: Uint8Array | undefined): string {
 }
 
 /**
- * The key behind STORE or STOREDIST, the last one of several. Options begin at `from`; `values` says
- * how many arguments belong to each of the others, if any.
+ * The key behind STORE or STOREDIST, the last one of several. Options begin at `from`; `values`
+ * says how many arguments belong to each of the others, if any.
  */
 export function targetOf(
   args: readonly Uint8Array[],
@@ -189,40 +189,4 @@ export function floatOf(bytes: Uint8Array, bytesMax: number = numberBytesMax): n
   }
   const infinity = /^([+-]?)inf(?:inity)?$/i.exec(text);
   return infinity === null ? undefined : Number(`${infinity[1]}Infinity`);
-}
-
-/**
- * The shortest form that reads back as the same number, with an exponent where Redis writes one:
- * "3", "0.1", "1.5e-6", "inf". Integers have all their digits up to 2^62.
- */
-export function formatDouble(value: number): string {
-  if (Number.isSafeInteger(value)) {
-    return Object.is(value, -0) ? "-0" : String(value);
-  }
-  if (!Number.isFinite(value)) {
-    return value > 0 ? "inf" : value < 0 ? "-inf" : "nan";
-  }
-  if (Number.isInteger(value)) {
-    return Math.abs(value) <= 2 ** 62 ? String(BigInt(value)) : formatHuge(value);
-  }
-  const text = String(value);
-  const decimals = text.length - text.indexOf(".") - 1;
-  const isMedium = Math.abs(value) >= 0.001 && Math.abs(value) < 10_000;
-  return decimals <= 6 || isMedium ? text : value.toExponential();
-}
-
-export function textOfDouble({ value, exactText }: DoubleReply): string {
-  return exactText ?? formatDouble(value);
-}
-
-function formatHuge(value: number): string {
-  const text = value.toExponential();
-  const [mantissa, exponent] = text.split("e") as [string, string];
-  const digits = mantissa.replace(".", "");
-  const zeros = Number(exponent) + 1 - digits.replace("-", "").length;
-  return zeros < 8 ? digits + "0".repeat(zeros) : text;
-}
-
-export function doubleBytes(value: number): Uint8Array {
-  return utf8(formatDouble(value));
 }

@@ -2,13 +2,14 @@
 
 import { utf8 } from "../../../../base/index.ts";
 import { allScores, SetMembers } from "../../../../state/keyspace/index.ts";
-import { inTurns, type Reply } from "../../resp/reply.ts";
-import { doubleBytes, optionOf } from "../arguments/arguments.ts";
+import { doubleBytes } from "../../resp/doubles.ts";
+import { interleave, type Reply } from "../../resp/reply.ts";
+import { optionOf } from "../arguments/arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { fieldsWithValues, hashOf } from "../hashes/access.ts";
 import { integersOf } from "../sets/integer-sets.ts";
-import { parseCursor, parseScanOptions } from "./scan.ts";
 import { nameOf, scoredMembers } from "../sorted-sets/access.ts";
+import { parseCursor, parseScanOptions } from "./scan.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -86,7 +87,7 @@ function zscan({ database, work }: CommandContext, args: Args): Reply {
   const found = members.filter(({ member }) => matches(member));
   return [
     utf8(String(next)),
-    isNamesOnly ? found.map(nameOf) : inTurns(found, nameOf, ({ score }) => doubleBytes(score)),
+    isNamesOnly ? found.map(nameOf) : interleave(found, nameOf, ({ score }) => doubleBytes(score)),
   ];
 }
 

@@ -4,8 +4,8 @@
 import { copyBytes, type Steps } from "../../../../base/index.ts";
 import type { TakePart, Visit } from "../../../../state/keyspace/index.ts";
 import { BulkStrings, type Shape } from "../../resp/bulk-strings.ts";
+import { formatDouble } from "../../resp/doubles.ts";
 import { DoubleReply, PairsReply, type Reply } from "../../resp/reply.ts";
-import { formatDouble } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
 import { forEachInSteps } from "../long-reads.ts";
 import { randomRanks } from "./random-ranks.ts";

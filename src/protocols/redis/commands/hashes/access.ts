@@ -1,7 +1,7 @@
 // How commands get at a hash, and tell what they have removed.
 
 import type { HashFields } from "../../../../state/keyspace/index.ts";
-import { inTurns, type Reply } from "../../resp/reply.ts";
+import { interleave, type Reply } from "../../resp/reply.ts";
 import type { CommandContext } from "../command.ts";
 
 /** For reading. */
@@ -34,7 +34,7 @@ export function notifyRemoval(
 export function fieldsWithValues(
   fields: readonly Record<"field" | "value", Uint8Array>[],
 ): Reply[] {
-  return inTurns(
+  return interleave(
     fields,
     ({ field }) => field,
     ({ value }) => value,

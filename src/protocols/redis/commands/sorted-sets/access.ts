@@ -5,7 +5,7 @@ import {
   type ScoredMember,
   ScoredMembers,
 } from "../../../../state/keyspace/index.ts";
-import { DoubleReply, inTurns, PairsReply, type Reply } from "../../resp/reply.ts";
+import { DoubleReply, interleave, PairsReply, type Reply } from "../../resp/reply.ts";
 import type { CommandContext, StoredResult } from "../command.ts";
 
 /** Throws WrongTypeError. */
@@ -18,7 +18,7 @@ export function nameOf({ member }: ScoredMember): Uint8Array {
 }
 
 export function withScoresOf(members: readonly ScoredMember[]): Reply[] {
-  return inTurns(members, nameOf, ({ score }) => new DoubleReply(score));
+  return interleave(members, nameOf, ({ score }) => new DoubleReply(score));
 }
 
 export function membersReply(members: readonly ScoredMember[], withScores: boolean): Reply {

@@ -3,9 +3,11 @@
 
 import { allScores, type ScoredMembers } from "../../../../state/keyspace/index.ts";
 import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
+import { formatDouble } from "../../resp/doubles.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { formatDouble, parseCount } from "../arguments/arguments.ts";
+import { parseCount } from "../arguments/arguments.ts";
 import type { Command, CommandContext, StoredResult } from "../command.ts";
+import { filledBy } from "../long-reads.ts";
 import {
   membersReply,
   membersResult,
@@ -22,7 +24,6 @@ import {
   type RangeKind,
   type RangeQuery,
 } from "./ranges.ts";
-import { filledBy } from "../long-reads.ts";
 
 type Args = readonly Uint8Array[];
 

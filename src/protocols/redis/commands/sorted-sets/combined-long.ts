@@ -1,7 +1,6 @@
 // ZUNION, ZINTER and ZDIFF on very many members, in steps (commands/long-reads.ts).
 
 import { copyBytes, type Steps } from "../../../../base/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   type Algebra,
   ByteRun,
@@ -10,9 +9,13 @@ import {
   type ScoredMember,
   type TakeMember,
 } from "../../../../state/keyspace/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
+import { formatDouble } from "../../resp/doubles.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { formatDouble } from "../arguments/arguments.ts";
+import { FoundMembers } from "../collections/found-members.ts";
+import { orderOf } from "../keys/ordering.ts";
+import { forEachInSteps, type LongRead, type Moment, visitUntil } from "../long-reads.ts";
 import {
   type Aggregate,
   scoresOf,
@@ -22,9 +25,6 @@ import {
   type Sources,
   weighted,
 } from "./combined-sources.ts";
-import { FoundMembers } from "../collections/found-members.ts";
-import { forEachInSteps, type LongRead, type Moment, visitUntil } from "../long-reads.ts";
-import { orderOf } from "../keys/ordering.ts";
 
 /** Members that all others have are wanted, with such scores; or those that none of them has. */
 type Rule = Aggregate | "difference";

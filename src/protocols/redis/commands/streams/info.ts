@@ -1,7 +1,6 @@
 // XINFO: what a stream, its groups and their consumers are.
 
 import { emptyBytes, fromUtf8 } from "../../../../base/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   type ClockOffset,
   type Consumer,
@@ -13,16 +12,18 @@ import {
   streamIdMax,
   toUnixMs,
 } from "../../../../state/keyspace/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import { appendReply } from "../../resp/append-reply.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, type MapReply, mapReplyOf, type Reply } from "../../resp/reply.ts";
 import { noSuchKey, optionOf, parseCount } from "../arguments/arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { filledBy } from "../long-reads.ts";
+import { parseSubcommand, subcommandSyntaxError } from "../subcommands.ts";
 import { entryReply, idReply, listEntries, type Stream, streamOf } from "./access.ts";
 import { allPending, GroupPages, type TakePending } from "./group-pages.ts";
 import { producerFacts } from "./idempotency.ts";
 import { type LagOf, lagsIn } from "./reads.ts";
-import { parseSubcommand, subcommandSyntaxError } from "../subcommands.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -63,7 +64,7 @@ function consumersOf(context: CommandContext, key: Uint8Array, group: StreamGrou
     *steps(moment) {
       const reply = new BulkStrings("array");
       const pages = new GroupPages(deferring, moment, key, group.name);
-      yield* pages.consumers(describe, (facts) => reply.addReply(facts));
+      yield* pages.consumers(describe, (facts) => appendReply(reply, facts));
       return reply;
     },
   });
@@ -125,7 +126,7 @@ function addInSteps(
 ): ReadSteps<void> {
   let count = 0;
   const take: TakePending = (entry, owner) => {
-    rows.addReply(pendingRow(clock, entry, consumer === undefined ? owner : undefined));
+    appendReply(rows, pendingRow(clock, entry, consumer === undefined ? owner : undefined));
     return ++count === limit;
   };
   return pages.byId({ ...allPending, consumer }, take, limit);
@@ -184,11 +185,11 @@ function* consumersInSteps(clock: ClockOffset, pages: GroupPages, limit: number)
     ({ consumer, count, rows }) => {
       const facts = fullConsumer(clock, consumer, count, rows);
       if (rows !== null) {
-        return reply.addReply(facts);
+        return appendReply(reply, facts);
       }
       // The list stands last.
       reply.beginMap(facts.items.length);
-      facts.items.slice(0, -1).forEach((item) => reply.addReply(item));
+      facts.items.slice(0, -1).forEach((item) => appendReply(reply, item));
       reply.beginArray(Math.min(count, limit));
       return addInSteps(clock, reply, pages, limit, consumer.number);
     },

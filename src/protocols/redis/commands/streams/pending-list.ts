@@ -1,7 +1,6 @@
 // XPENDING: what the consumers of a group have not acknowledged.
 
 import { utf8 } from "../../../../base/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   type Consumer,
   deliveriesOf,
@@ -10,12 +9,14 @@ import {
   type StreamGroup,
   type StreamId,
 } from "../../../../state/keyspace/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import { appendReply } from "../../resp/append-reply.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
-import { forEachInSteps } from "../long-reads.ts";
 import { orderOf } from "../keys/ordering.ts";
+import { forEachInSteps } from "../long-reads.ts";
 import { groupOf, idReply, parseStreamBound } from "./access.ts";
 import { GroupPages, type PendingRange } from "./group-pages.ts";
 
@@ -48,7 +49,7 @@ function summary(
       const shares = new BulkStrings("array");
       yield* new GroupPages(deferring, moment, key, name).consumers(shareOf, (share) => {
         if (share !== undefined) {
-          shares.addReply(share);
+          appendReply(shares, share);
         }
       });
       return [count, ...edges, shares];
@@ -152,7 +153,7 @@ function* listInSteps(pages: GroupPages, search: Search): ReadSteps<Reply> {
   if (search.idleCount === undefined) {
     yield* pages.byId(search, (entry, owner) => {
       if (isWanted(search, entry)) {
-        reply.addReply(rowOf(entry, owner, nowMs));
+        appendReply(reply, rowOf(entry, owner, nowMs));
       }
       return reply.count === count;
     });
@@ -170,7 +171,7 @@ function* listInSteps(pages: GroupPages, search: Search): ReadSteps<Reply> {
   const order = yield* orderOf(found.length, (a, b) => byId(entryAt(a), entryAt(b)), count);
   yield* forEachInSteps(order.length, (at) => {
     const entry = entryAt(order[at] as number);
-    reply.addReply(rowOf(entry, names.get(entry.consumer) as Uint8Array, nowMs));
+    appendReply(reply, rowOf(entry, names.get(entry.consumer) as Uint8Array, nowMs));
   });
   return reply;
 }

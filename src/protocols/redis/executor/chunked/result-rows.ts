@@ -11,10 +11,10 @@ import {
   rowOfSetMember,
   rowsOfScoredMember,
 } from "../../../../state/keyspace/index.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
-import { doubleBytes } from "../../commands/arguments/arguments.ts";
-import type { StoredResult } from "../../commands/command.ts";
 import { parseDouble } from "../../commands/arguments/floats.ts";
+import type { StoredResult } from "../../commands/command.ts";
+import { BulkStrings } from "../../resp/bulk-strings.ts";
+import { doubleBytes } from "../../resp/doubles.ts";
 import { DoubleReply, PairsReply, type Reply, SetReply } from "../../resp/reply.ts";
 
 const partRowsMax = 4_000;

@@ -1,14 +1,15 @@
 // redis: what scripts call to execute commands, and what belongs to it.
 
-import { doubleBytes, floatOf, latin1 } from "../../commands/arguments/arguments.ts";
+import { floatOf, latin1 } from "../../commands/arguments/arguments.ts";
 import type { LibraryFunction, ScriptHost } from "../../commands/scripts/script-engine.ts";
+import { doubleBytes } from "../../resp/doubles.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { numberArgument } from "../lua-arguments.ts";
 import { LuaError } from "../lua-error.ts";
 import { luaTypes } from "../lua-layout.ts";
 import type { HostFunction, LuaState } from "../lua-state.ts";
-import { rand48 } from "./rand48.ts";
 import { pushError, pushReply, type ScriptProtocol } from "../reply-values.ts";
+import { rand48 } from "./rand48.ts";
 
 /** The script that runs. */
 export class Run {

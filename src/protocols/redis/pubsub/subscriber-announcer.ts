@@ -1,8 +1,8 @@
-// Tells the other members how many subscribers each channel and pattern has here
-// (remote-subscribers.ts), so that PUBLISH and PUBSUB count those of the whole cluster.
+// Announces this member's subscriber counts to the other members (remote-subscribers.ts), so that
+// PUBLISH and PUBSUB count those of the whole cluster.
 //
 // Subscriptions end with their connection, so they are not in the log. Each member gets all counts
-// first and then what changes, one call at a time. After a call that failed it gets all again.
+// first and then the changes, one call at a time. After a failed call it gets all counts again.
 
 import type { Clock, MemberId, Timer } from "../../../base/index.ts";
 import type { PeerMessaging } from "../../../node/handle.ts";
@@ -10,15 +10,15 @@ import { type RedisSubscriberCount, RedisSubscribers } from "../../../wire/index
 import type { SubscriptionKind } from "../executor/contract.ts";
 import { subscriptionKinds } from "./subscription-kinds.ts";
 
-/** While there are subscribers the others hear from this member so often, milliseconds. */
-export const newsIntervalMs = 1_000;
+/** The interval of heartbeats while there are subscribers. */
+export const announceIntervalMs = 1_000;
 /** In one call: a few milliseconds, and little beside the entries on the same link. */
 const countsMax = 2_000;
 const nameBytesMax = 256 * 1024;
 
 /** By kind and name, with a character for each byte. */
-export type Audiences = Readonly<
-  Record<SubscriptionKind, ReadonlyMap<string, { readonly sessions: { readonly size: number } }>>
+export type Topics = Readonly<
+  Record<SubscriptionKind, ReadonlyMap<string, { readonly subscribers: { readonly size: number } }>>
 >;
 
 type Peers = Pick<PeerMessaging, "own" | "connected" | "tell">;
@@ -26,7 +26,7 @@ type Peers = Pick<PeerMessaging, "own" | "connected" | "tell">;
 interface Receiver {
   /** Of the last call; 0 before the first. */
   sequence: number;
-  isCalled: boolean;
+  isPending: boolean;
   /** What it has not got yet of all counts. */
   readonly rest: Iterator<string>;
   readonly changed: Set<string>;
@@ -37,8 +37,8 @@ function keyOf(kind: SubscriptionKind, name: string): string {
   return `${subscriptionKinds.indexOf(kind)}${name}`;
 }
 
-export class SubscriberNews {
-  readonly #audiences: Audiences;
+export class SubscriberAnnouncer {
+  readonly #topics: Topics;
   readonly #peers: Peers;
   readonly #clock: Pick<Clock, "after" | "soon">;
   readonly #receivers = new Map<MemberId, Receiver>();
@@ -48,8 +48,8 @@ export class SubscriberNews {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(audiences: Audiences, peers: Peers, clock: Pick<Clock, "after" | "soon">) {
-    this.#audiences = audiences;
+  constructor(topics: Topics, peers: Peers, clock: Pick<Clock, "after" | "soon">) {
+    this.#topics = topics;
     this.#peers = peers;
     this.#clock = clock;
   }
@@ -63,39 +63,39 @@ export class SubscriberNews {
       this.#clock.soon(() => {
         this.#isDue = false;
         if (this.#timer === undefined) {
-          this.#tellAll();
+          this.#announceToAll();
         } else {
-          this.#receivers.forEach((receiver, id) => this.#tell(id, receiver));
+          this.#receivers.forEach((receiver, id) => this.#announce(id, receiver));
         }
       });
     }
   }
 
-  /** Changes are still told to those who have heard of this member. */
+  /** Changes are still sent to the members that have had an announcement. */
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
   }
 
   /** Also members that are new, or whose last call has failed. */
-  #tellAll(): void {
-    const isOn = subscriptionKinds.some((kind) => this.#audiences[kind].size > 0);
+  #announceToAll(): void {
+    const isOn = subscriptionKinds.some((kind) => this.#topics[kind].size > 0);
     for (const id of isOn ? this.#peers.connected() : []) {
       if (!this.#receivers.has(id)) {
         this.#begin(id);
       }
     }
-    this.#receivers.forEach((receiver, id) => this.#tell(id, receiver));
+    this.#receivers.forEach((receiver, id) => this.#announce(id, receiver));
     this.#timer =
       isOn && !this.#isStopped
-        ? this.#clock.after(newsIntervalMs, () => this.#tellAll())
+        ? this.#clock.after(announceIntervalMs, () => this.#announceToAll())
         : undefined;
   }
 
   #begin(id: MemberId): Receiver {
     const receiver = {
       sequence: 0,
-      isCalled: false,
+      isPending: false,
       rest: this.#keys(),
       changed: new Set<string>(),
     };
@@ -105,15 +105,15 @@ export class SubscriberNews {
 
   *#keys(): Generator<string, void, undefined> {
     for (const kind of subscriptionKinds) {
-      for (const name of this.#audiences[kind].keys()) {
+      for (const name of this.#topics[kind].keys()) {
         yield keyOf(kind, name);
       }
     }
   }
 
-  /** Unless a call is under way. Without changes it says that this member is still there. */
-  #tell(id: MemberId, receiver: Receiver): void {
-    if (!receiver.isCalled) {
+  /** Does nothing while a call is pending. Without changes it is a heartbeat. */
+  #announce(id: MemberId, receiver: Receiver): void {
+    if (!receiver.isPending) {
       this.#call(id, receiver, this.#take(receiver));
     }
   }
@@ -122,11 +122,16 @@ export class SubscriberNews {
     const previous = receiver.sequence;
     const sequence = ++this.#sequence;
     receiver.sequence = sequence;
-    receiver.isCalled = true;
-    const news = RedisSubscribers.encode({ member: this.#peers.own, sequence, previous, counts });
-    this.#peers.tell(id, news).then(
+    receiver.isPending = true;
+    const announcement = RedisSubscribers.encode({
+      member: this.#peers.own,
+      sequence,
+      previous,
+      counts,
+    });
+    this.#peers.tell(id, announcement).then(
       (isTaken) => {
-        receiver.isCalled = false;
+        receiver.isPending = false;
         const next = isTaken ? receiver : this.#begin(id);
         const more = this.#take(next);
         if (more.length > 0) {
@@ -148,8 +153,8 @@ export class SubscriberNews {
       changed.delete(key);
       const kind = Number(key[0]);
       const name = key.slice(1);
-      const audience = this.#audiences[subscriptionKinds[kind] as SubscriptionKind].get(name);
-      counts.push({ kind, name: Buffer.from(name, "latin1"), count: audience?.sessions.size ?? 0 });
+      const topic = this.#topics[subscriptionKinds[kind] as SubscriptionKind].get(name);
+      counts.push({ kind, name: Buffer.from(name, "latin1"), count: topic?.subscribers.size ?? 0 });
       bytes += name.length;
     }
     return counts;
