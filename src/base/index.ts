@@ -6,6 +6,8 @@
 
 export * from "./assert.ts";
 export * from "./bits.ts";
+export * from "./byte-reader.ts";
+export * from "./byte-writer.ts";
 export * from "./bytes.ts";
 export * from "./caller.ts";
 export * from "./config-error.ts";
@@ -35,3 +37,4 @@ export * from "./scheduling/time-slices.ts";
 export * from "./scheduling/token-bucket.ts";
 export { Semaphore } from "./scheduling/semaphore.ts";
 export * from "./scheduling/wait-meter.ts";
+export * from "./varint.ts";

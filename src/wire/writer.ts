@@ -8,7 +8,7 @@
 // Messages are often wrapped: a request in the call of an operation, and that in a command for the
 // log. The message that was finished last is not copied when the next one ends with it.
 
-import { emptyBytes } from "../base/index.ts";
+import { emptyBytes, varintLength, writeVarint } from "../base/index.ts";
 
 const slabBytes = 64 * 1024;
 /** In front of a large message or field, for small fields and for what wraps it. */
@@ -114,15 +114,8 @@ export class Writer {
       return;
     }
     if (value < 0x8000_0000) {
-      const size = value < 0x4000 ? 2 : value < 0x20_0000 ? 3 : value < 0x1000_0000 ? 4 : 5;
-      let at = this.#reserve(size);
-      const slab = this.#slab;
-      let rest = value;
-      while (rest >= 0x80) {
-        slab[at++] = rest | 0x80;
-        rest >>>= 7;
-      }
-      slab[at] = rest;
+      const at = this.#reserve(varintLength(value));
+      writeVarint(this.#slab, at, value);
       return;
     }
     const bounded = Number.isFinite(value) ? Math.min(value, Number.MAX_SAFE_INTEGER) : value;

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
 import { RedisReplyError, ReplyReader } from "../../src/ctl/transfer/redis/redis-replies.ts";
 import {
-  ByteReader,
+  RdbReader,
   RdbFormatError,
   rdbValueBytes,
   readRdbValue,
@@ -104,7 +104,7 @@ function readAll(bytes: Uint8Array, pieceBytes: number): unknown[] {
   });
   return Array.from(keys, ({ databaseIndex, deadlineMs, key, value, version }) => {
     bounded([RdbFormatError], () =>
-      readRdbValue(new ByteReader(value ?? Buffer.alloc(0), meter), version),
+      readRdbValue(new RdbReader(value ?? Buffer.alloc(0), meter), version),
     );
     return [databaseIndex, deadlineMs, Buffer.from(key), value && Buffer.from(value)];
   });

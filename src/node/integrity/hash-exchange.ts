@@ -5,7 +5,7 @@
 import { DecodeError, toRevision } from "../../base/index.ts";
 import type { Clock, MemberId, Revision } from "../../base/index.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
-import { ByteCursor, ByteSink } from "../peers/byte-cursor.ts";
+import { MessageReader, MessageWriter } from "../peers/message-fields.ts";
 import type { forwardedCall } from "../peers/forwarding.ts";
 import type { HashResult } from "../handle.ts";
 
@@ -145,7 +145,7 @@ export class HashExchange {
 
 /** Revision and the check's number, 8 bytes each. */
 export function encodeHashCall({ revision, check }: HashCall): Uint8Array {
-  const sink = new ByteSink(16);
+  const sink = new MessageWriter(16);
   sink.counter(revision);
   sink.counter(check);
   return sink.finish();
@@ -153,9 +153,9 @@ export function encodeHashCall({ revision, check }: HashCall): Uint8Array {
 
 /** Throws DecodeError. */
 export function decodeHashCall(bytes: Uint8Array): HashCall {
-  const cursor = new ByteCursor(bytes);
-  const revision = toRevision(cursor.counter());
-  const check = cursor.counter();
+  const cursor = new MessageReader(bytes);
+  const revision = toRevision(cursor.u64());
+  const check = cursor.u64();
   cursor.end();
   return { revision, check };
 }
@@ -163,7 +163,7 @@ export function decodeHashCall(bytes: Uint8Array): HashCall {
 /** What is known (1 byte), then the hash (4) and the compacted revision (8), or zeros. */
 export function encodeHashAnswer(answer: HashAnswer): Uint8Array {
   const isDone = typeof answer !== "string";
-  const sink = new ByteSink(13);
+  const sink = new MessageWriter(13);
   sink.u8(answerKinds.indexOf(isDone ? "done" : answer));
   sink.u32(isDone ? answer.hash : 0);
   sink.counter(isDone ? answer.compactedRevision : 0);
@@ -172,10 +172,10 @@ export function encodeHashAnswer(answer: HashAnswer): Uint8Array {
 
 /** Throws DecodeError. */
 export function decodeHashAnswer(bytes: Uint8Array): HashAnswer {
-  const cursor = new ByteCursor(bytes);
-  const kind = answerKinds[cursor.u8()];
+  const cursor = new MessageReader(bytes);
+  const kind = answerKinds[cursor.byte()];
   const hash = cursor.u32();
-  const compactedRevision = toRevision(cursor.counter());
+  const compactedRevision = toRevision(cursor.u64());
   cursor.end();
   if (kind === undefined) {
     throw new DecodeError("a hash answer of an unknown kind");

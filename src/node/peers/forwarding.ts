@@ -5,7 +5,7 @@
 import { DecodeError, toLeaseId } from "../../base/index.ts";
 import type { LeaseId, LogIndex } from "../../base/index.ts";
 import type { LeaseTimeToLive } from "../handle.ts";
-import { ByteSink } from "./byte-cursor.ts";
+import { MessageWriter } from "./message-fields.ts";
 
 export const forwardedCall = {
   leaseKeepAlive: 1,
@@ -50,7 +50,7 @@ export function decodeProgress(bytes: Uint8Array): ApplyProgress {
 }
 
 export function encodeLeaseCall(id: LeaseId, wantKeys: boolean): Uint8Array {
-  const sink = new ByteSink(9);
+  const sink = new MessageWriter(9);
   sink.id(id);
   sink.boolean(wantKeys);
   return sink.finish();

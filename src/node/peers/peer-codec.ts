@@ -20,7 +20,7 @@ import type {
 } from "../../base/index.ts";
 import type { AppendRequest, Message } from "../../raft/index.ts";
 import type { OutgoingFrame } from "../../peer/contract.ts";
-import { attachedSizeBytes, ByteCursor, ByteSink } from "./byte-cursor.ts";
+import { attachedSizeBytes, MessageReader, MessageWriter } from "./message-fields.ts";
 
 /** Type of the peer frames that carry a raft message. */
 export const raftFrameType = 1;
@@ -71,7 +71,7 @@ export function encodeFrame(message: Message): OutgoingFrame {
 /** The bytes of a message in one piece, for the header of a state transfer. */
 export function encodeMessage(message: Message): Uint8Array {
   const { parts } = encodeFrame(message);
-  const sink = new ByteSink(parts.reduce((sum, part) => sum + part.length, 0));
+  const sink = new MessageWriter(parts.reduce((sum, part) => sum + part.length, 0));
   for (const part of parts) {
     sink.bytes(part);
   }
@@ -93,7 +93,7 @@ let shared: SharedEntries | undefined;
 
 function encodeAppend(message: AppendRequest): Uint8Array[] {
   const { entries } = message;
-  const sink = new ByteSink(appendHeadBytes);
+  const sink = new MessageWriter(appendHeadBytes);
   envelope(sink, message);
   sink.counter(message.previousIndex);
   sink.counter(message.previousTerm);
@@ -117,7 +117,7 @@ function encodeEntries(entries: readonly Entry[]): Uint8Array[] {
   for (const entry of entries) {
     size += entryHeadBytes + attachedSizeBytes(entry.data);
   }
-  const sink = new ByteSink(size);
+  const sink = new MessageWriter(size);
   for (const entry of entries) {
     sink.u8(entryKindCodes[entry.kind]);
     sink.counter(entry.term);
@@ -127,7 +127,7 @@ function encodeEntries(entries: readonly Entry[]): Uint8Array[] {
   return sink.finishParts();
 }
 
-function envelope(sink: ByteSink, message: Message): void {
+function envelope(sink: MessageWriter, message: Message): void {
   sink.u8(kindCodes[message.kind]);
   sink.id(message.from);
   sink.id(message.to);
@@ -135,7 +135,7 @@ function envelope(sink: ByteSink, message: Message): void {
 }
 
 function encodePlain(message: Exclude<Message, AppendRequest>): Uint8Array[] {
-  const sink = new ByteSink(envelopeBytes + bodyBytes(message));
+  const sink = new MessageWriter(envelopeBytes + bodyBytes(message));
   envelope(sink, message);
   switch (message.kind) {
     case "appendResponse":
@@ -216,7 +216,7 @@ function metaBytes(meta: SnapshotMeta): number {
   return confLists(meta.conf).reduce((sum, list) => sum + 4 + 8 * list.length, 17);
 }
 
-function encodeMeta(sink: ByteSink, meta: SnapshotMeta): void {
+function encodeMeta(sink: MessageWriter, meta: SnapshotMeta): void {
   sink.counter(meta.index);
   sink.counter(meta.term);
   for (const list of confLists(meta.conf)) {
@@ -228,7 +228,7 @@ function encodeMeta(sink: ByteSink, meta: SnapshotMeta): void {
   sink.boolean(meta.conf.autoLeave);
 }
 
-function encodeProposals(sink: ByteSink, proposals: readonly Uint8Array[]): void {
+function encodeProposals(sink: MessageWriter, proposals: readonly Uint8Array[]): void {
   sink.u32(proposals.length);
   for (const proposal of proposals) {
     sink.u32(proposal.length);
@@ -238,8 +238,8 @@ function encodeProposals(sink: ByteSink, proposals: readonly Uint8Array[]): void
 
 /** Throws DecodeError for anything but one whole message. */
 export function decodeMessage(bytes: Uint8Array): Message {
-  const cursor = new ByteCursor(bytes);
-  const code = cursor.u8();
+  const cursor = new MessageReader(bytes);
+  const code = cursor.byte();
   const kind = kindOfCode.get(code);
   if (kind === undefined) {
     throw new DecodeError(`unknown message kind ${code}`);
@@ -249,7 +249,7 @@ export function decodeMessage(bytes: Uint8Array): Message {
   return message;
 }
 
-function decodeBody(kind: Message["kind"], cursor: ByteCursor): Message {
+function decodeBody(kind: Message["kind"], cursor: MessageReader): Message {
   const from = cursor.memberId();
   const to = cursor.memberId();
   const term = cursor.term();
@@ -264,10 +264,10 @@ function decodeBody(kind: Message["kind"], cursor: ByteCursor): Message {
     }
     case "heartbeatRequest": {
       const commit = cursor.index();
-      return { kind, from, to, term, commit, readRound: cursor.counter() };
+      return { kind, from, to, term, commit, readRound: cursor.u64() };
     }
     case "heartbeatResponse":
-      return { kind, from, to, term, readRound: cursor.counter() };
+      return { kind, from, to, term, readRound: cursor.u64() };
     case "voteRequest": {
       const preVote = cursor.boolean();
       const lastIndex = cursor.index();
@@ -287,9 +287,9 @@ function decodeBody(kind: Message["kind"], cursor: ByteCursor): Message {
     case "proposeForward":
       return { kind, from, to, term, proposals: decodeProposals(cursor) };
     case "readIndexRequest":
-      return { kind, from, to, term, context: cursor.counter() };
+      return { kind, from, to, term, context: cursor.u64() };
     case "readIndexResponse": {
-      const context = cursor.counter();
+      const context = cursor.u64();
       return { kind, from, to, term, context, index: cursor.index() };
     }
     case "transferForward":
@@ -297,7 +297,12 @@ function decodeBody(kind: Message["kind"], cursor: ByteCursor): Message {
   }
 }
 
-function decodeAppend(cursor: ByteCursor, from: MemberId, to: MemberId, term: Term): AppendRequest {
+function decodeAppend(
+  cursor: MessageReader,
+  from: MemberId,
+  to: MemberId,
+  term: Term,
+): AppendRequest {
   const previousIndex = cursor.index();
   const previousTerm = cursor.term();
   const commit = cursor.index();
@@ -305,7 +310,7 @@ function decodeAppend(cursor: ByteCursor, from: MemberId, to: MemberId, term: Te
   const count = cursor.u32();
   const entries: Entry[] = [];
   for (let i = 1; i <= count; i++) {
-    const kindCode = cursor.u8();
+    const kindCode = cursor.byte();
     const kind = entryKinds[kindCode];
     if (kind === undefined) {
       throw new DecodeError(`unknown entry kind ${kindCode}`);
@@ -327,7 +332,7 @@ function decodeAppend(cursor: ByteCursor, from: MemberId, to: MemberId, term: Te
   };
 }
 
-function decodeMeta(cursor: ByteCursor): SnapshotMeta {
+function decodeMeta(cursor: MessageReader): SnapshotMeta {
   const index = cursor.index();
   const term = cursor.term();
   const list = (): MemberId[] => {
@@ -350,7 +355,7 @@ function decodeMeta(cursor: ByteCursor): SnapshotMeta {
   return { index, term, conf: { voters, votersOutgoing, learners, learnersNext, autoLeave } };
 }
 
-function decodeProposals(cursor: ByteCursor): Uint8Array[] {
+function decodeProposals(cursor: MessageReader): Uint8Array[] {
   const proposals: Uint8Array[] = [];
   for (let count = cursor.u32(); count > 0; count--) {
     proposals.push(cursor.bytes(cursor.u32()));

@@ -11,7 +11,16 @@
 // somebody asks for the value: the store knows how it begins (`ValueReader.presence`). So a key
 // that is not in memory can be overwritten without waiting for the disk.
 
-import { CorruptionError, emptyBytes, noLease, readU64, writeU64 } from "../../base/index.ts";
+import {
+  CorruptionError,
+  emptyBytes,
+  noLease,
+  readU64,
+  readVarint,
+  varintLength,
+  writeU64,
+  writeVarint,
+} from "../../base/index.ts";
 import { numberMark } from "../mvcc/index.ts";
 import { Collection, type CollectionStore } from "./collections/collection.ts";
 import { checkDeadline } from "./expiry/expiry-horizon.ts";
@@ -25,7 +34,6 @@ import {
   type StringMarks,
   writeMarks,
 } from "./strings/string-marks.ts";
-import { readVarint, varintBytes, writeVarint } from "./varint.ts";
 
 /** As stored. */
 export const dataTypes = ["string", "hash", "list", "set", "zset", "stream"] as const;
@@ -446,7 +454,7 @@ export class KeyEntry {
     const counter = this.#collection?.counter ?? (id === 0 ? 0 : readVarint(stored, 8));
     const idAt = headBytes + marksSize(this.#marks);
     const record =
-      id === 0 ? this.#value(headBytes) : new Uint8Array(idAt + 8 + varintBytes(counter));
+      id === 0 ? this.#value(headBytes) : new Uint8Array(idAt + 8 + varintLength(counter));
     record[0] = dataTypes.indexOf(type);
     if (marksSize(this.#marks) > 0) {
       record[0] |= marksFlag;

@@ -3,7 +3,7 @@
 // checks: the engine has verified the checksum of every record. Variable-width numbers are read
 // with bounds checks, since they determine their own length.
 
-import { CorruptionError, joinHalves, noLease, toLeaseId } from "../../base/index.ts";
+import { CorruptionError, joinHalves, noLease, toLeaseId, writeU32 } from "../../base/index.ts";
 import type { LeaseId } from "../../base/index.ts";
 
 const two32 = 0x1_0000_0000;
@@ -28,13 +28,6 @@ export function getU32(b: Uint8Array, at: number): number {
   );
 }
 
-export function setU32(b: Uint8Array, at: number, value: number): void {
-  b[at] = value >>> 24;
-  b[at + 1] = value >>> 16;
-  b[at + 2] = value >>> 8;
-  b[at + 3] = value;
-}
-
 /** The first four bytes of `b` from `at` to `end` as a number, zeros behind a shorter piece. */
 export function headOf(b: Uint8Array, at: number, end: number): number {
   if (end - at >= 4) {
@@ -56,7 +49,7 @@ export function setU48(b: Uint8Array, at: number, value: number): void {
   const high = value < two32 ? 0 : Math.floor(value / two32);
   b[at] = high >>> 8;
   b[at + 1] = high;
-  setU32(b, at + 2, value >>> 0);
+  writeU32(b, at + 2, value >>> 0);
 }
 
 export function getLease(b: Uint8Array, at: number): LeaseId {
@@ -70,40 +63,12 @@ export function getLease(b: Uint8Array, at: number): LeaseId {
 
 export function setLease(b: Uint8Array, at: number, lease: LeaseId): void {
   if (lease === noLease) {
-    setU32(b, at, 0);
-    setU32(b, at + 4, 0);
+    writeU32(b, at, 0);
+    writeU32(b, at + 4, 0);
     return;
   }
-  setU32(b, at, Number(lease >> 32n));
-  setU32(b, at + 4, Number(lease & 0xffff_ffffn));
-}
-
-/** Bytes of `value` (a safe integer) as a protobuf varint. */
-export function varintLength(value: number): number {
-  if (value < 0x80) {
-    return 1;
-  }
-  let length = 2;
-  for (let bound = 0x4000; value >= bound; bound *= 0x80) {
-    length++;
-  }
-  return length;
-}
-
-/** Writes a safe integer as a varint; returns the position behind it. */
-export function putVarint(b: Uint8Array, at: number, value: number): number {
-  let rest = value;
-  let position = at;
-  while (rest >= 0x8000_0000) {
-    b[position++] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
-  }
-  while (rest >= 0x80) {
-    b[position++] = (rest & 0x7f) | 0x80;
-    rest >>>= 7;
-  }
-  b[position++] = rest;
-  return position;
+  writeU32(b, at, Number(lease >> 32n));
+  writeU32(b, at + 4, Number(lease & 0xffff_ffffn));
 }
 
 /** Bytes of a lease id as a varint (int64 on the wire: up to ten). */
@@ -126,7 +91,10 @@ export function putLeaseVarint(b: Uint8Array, at: number, lease: LeaseId): numbe
   return position;
 }
 
-/** Reads varints one after another; `at` is the position behind the last one. */
+/**
+ * Reads varints one after another; `at` is the position behind the last one. Unlike ByteReader it
+ * checks no bound for each byte, and is pointed at other records without an allocation.
+ */
 export class VarintReader {
   bytes: Uint8Array;
   at: number;

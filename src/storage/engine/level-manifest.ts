@@ -10,9 +10,9 @@
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { concatBytes } from "../../base/index.ts";
+import { ByteReader, concatBytes, ReadError } from "../../base/index.ts";
 import { errorCode, storageFailure } from "../durable-files.ts";
-import { hasChecksum, Varints } from "./level-coding.ts";
+import { hasChecksum } from "./level-coding.ts";
 
 const blockBytes = 32 * 1024;
 const headBytes = 7;
@@ -59,28 +59,38 @@ export async function readLiveTables(directory: string): Promise<ReadonlySet<num
 
 export function liveTablesOf(manifest: Uint8Array): ReadonlySet<number> {
   const live = new Set<number>();
-  for (const record of recordsOf(manifest)) {
-    for (const reader = new Varints(record); reader.at < record.length;) {
-      const tag = reader.next();
-      const form = fieldForms.get(tag);
-      if (form === undefined) {
-        return live;
+  try {
+    for (const record of recordsOf(manifest)) {
+      for (const reader = new ByteReader(record); reader.left > 0;) {
+        applyField(reader, live);
       }
-      const [varints, strings] = form;
-      const [, table = 0] = Array.from({ length: varints }, () => reader.next());
-      for (let left = strings; left > 0; left--) {
-        const length = reader.next();
-        reader.at += length;
-      }
-      // A table that moves to another level is deleted first, then added.
-      if (tag === newTableTag) {
-        live.add(table);
-      } else if (tag === deletedTableTag) {
-        live.delete(table);
-      }
+    }
+  } catch (error) {
+    if (!(error instanceof ReadError)) {
+      throw error;
     }
   }
   return live;
+}
+
+/** Throws ReadError. */
+function applyField(reader: ByteReader, live: Set<number>): void {
+  const tag = reader.varint();
+  const form = fieldForms.get(tag);
+  if (form === undefined) {
+    throw new ReadError(`unknown tag ${tag}`);
+  }
+  const [varints, strings] = form;
+  const [, table = 0] = Array.from({ length: varints }, () => reader.varint());
+  for (let left = strings; left > 0; left--) {
+    reader.skip(reader.varint());
+  }
+  // A table that moves to another level is deleted first, then added.
+  if (tag === newTableTag) {
+    live.add(table);
+  } else if (tag === deletedTableTag) {
+    live.delete(table);
+  }
 }
 
 function* recordsOf(file: Uint8Array): Generator<Uint8Array> {

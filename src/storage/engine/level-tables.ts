@@ -6,13 +6,13 @@
 //   block   contents | type (1: 0 plain, 1 Snappy) | masked CRC-32C of contents and type (4)
 //   handle  offset, size without type and CRC: varints
 //   index   entries: shared, unshared, value size as varints | key suffix | handle of a block;
-//           then restart offsets (4 each) and their count (4). Numbers are little-endian.
+//           then restart offsets (4 each) and their count (4). Numbers are reader.unsigned-endian.
 
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { CorruptionError } from "../../base/index.ts";
+import { ByteReader, CorruptionError } from "../../base/index.ts";
 import { errorCode, listDirectory } from "../durable-files.ts";
-import { hasChecksum, Varints } from "./level-coding.ts";
+import { hasChecksum } from "./level-coding.ts";
 import { readLiveTables } from "./level-manifest.ts";
 
 const footerBytes = 48;
@@ -83,7 +83,7 @@ class TableCheck {
     if (view.getBigUint64(footerBytes - 8, true) !== magic) {
       throw this.#damage(footerAt, "the table's footer is damaged, or its end is cut off");
     }
-    const handles = new Varints(footer);
+    const handles = new ByteReader(footer, CorruptionError);
     for (const handle of [readHandle(handles), readHandle(handles)]) {
       for (const block of blocksOf(this.#contents(handle))) {
         this.#checked(block);
@@ -115,8 +115,8 @@ class TableCheck {
   }
 }
 
-function readHandle(reader: Varints): Handle {
-  return { offset: reader.next(), sizeBytes: reader.next() };
+function readHandle(reader: ByteReader): Handle {
+  return { offset: reader.varint(), sizeBytes: reader.varint() };
 }
 
 /** The blocks that an index names. Its checksum has been looked at. */
@@ -124,13 +124,13 @@ function blocksOf(index: Uint8Array): Handle[] {
   const view = new DataView(index.buffer, index.byteOffset, index.length);
   const restarts = view.getUint32(index.length - 4, true);
   const end = index.length - 4 - 4 * restarts;
-  const reader = new Varints(index);
+  const reader = new ByteReader(index, CorruptionError);
   const handles: Handle[] = [];
   while (reader.at < end) {
-    reader.next();
-    const unshared = reader.next();
-    const valueBytes = reader.next();
-    const value = new Varints(index.subarray(reader.at + unshared));
+    reader.varint();
+    const unshared = reader.varint();
+    const valueBytes = reader.varint();
+    const value = new ByteReader(index.subarray(reader.at + unshared), CorruptionError);
     handles.push(readHandle(value));
     reader.at += unshared + valueBytes;
   }
@@ -139,20 +139,13 @@ function blocksOf(index: Uint8Array): Handle[] {
 
 /** Snappy (format_description.txt of google/snappy). Its checksum has been looked at. */
 function unsnap(compressed: Uint8Array): Uint8Array {
-  const reader = new Varints(compressed);
-  const bytes = new Uint8Array(reader.next());
-  const little = (count: number): number => {
-    let value = 0;
-    for (let i = 0; i < count; i++) {
-      value += (compressed[reader.at++] ?? 0) * 256 ** i;
-    }
-    return value;
-  };
+  const reader = new ByteReader(compressed, CorruptionError);
+  const bytes = new Uint8Array(reader.varint());
   for (let to = 0; to < bytes.length && reader.at < compressed.length;) {
-    const tag = little(1);
+    const tag = reader.unsigned(1);
     const high = tag >> 2;
     if ((tag & 3) === 0) {
-      const length = (high < 60 ? high : little(high - 59)) + 1;
+      const length = (high < 60 ? high : reader.unsigned(high - 59)) + 1;
       bytes.set(compressed.subarray(reader.at, reader.at + length), to);
       reader.at += length;
       to += length;
@@ -160,7 +153,9 @@ function unsnap(compressed: Uint8Array): Uint8Array {
     }
     const isShort = (tag & 3) === 1;
     const length = isShort ? (high & 7) + 4 : high + 1;
-    const offset = isShort ? ((tag >> 5) << 8) + little(1) : little((tag & 3) === 2 ? 2 : 4);
+    const offset = isShort
+      ? ((tag >> 5) << 8) + reader.unsigned(1)
+      : reader.unsigned((tag & 3) === 2 ? 2 : 4);
     // Byte by byte: a copy may overlap what it makes.
     for (const last = to + length; to < last; to++) {
       bytes[to] = bytes[to - offset] ?? 0;

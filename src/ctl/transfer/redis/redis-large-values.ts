@@ -127,9 +127,9 @@ function hasExpiredWhole(value: RdbValue): boolean {
 
 /** Undefined for a value that cannot be read. */
 export async function readDump(dumped: Uint8Array): Promise<RdbValue | undefined> {
-  const { ByteReader, RdbFormatError, readRdbValue, versionOfDump } = await loadFormat();
+  const { RdbReader, RdbFormatError, readRdbValue, versionOfDump } = await loadFormat();
   try {
-    return readRdbValue(new ByteReader(dumped), versionOfDump(dumped));
+    return readRdbValue(new RdbReader(dumped), versionOfDump(dumped));
   } catch (error) {
     if (error instanceof RdbFormatError) {
       return undefined;

@@ -6,7 +6,7 @@ import { TooMuchWork } from "../../../state/keyspace/index.ts";
 import { badDump, wrongChecksum } from "../commands/keys/dump.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { restoreDraftCommand, restorePartCommand } from "../commands/keys/restore-parts.ts";
-import { RdbFormatError } from "../rdb/byte-reader.ts";
+import { RdbFormatError } from "../rdb/rdb-reader.ts";
 import { partsOfDump } from "../rdb/dump-parts.ts";
 import { contentOfDump, versionOfDump } from "../rdb/value.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";

@@ -1,6 +1,6 @@
 // LZF: how Redis compresses long strings.
 
-import { RdbFormatError } from "./byte-reader.ts";
+import { RdbFormatError } from "./rdb-reader.ts";
 
 /** What three bytes can become at most. */
 const growthMax = 264;

@@ -8,7 +8,7 @@ import {
   type StreamState,
   TooMuchWork,
 } from "../../../state/keyspace/index.ts";
-import { ByteReader, RdbFormatError, type UnpackingMeter } from "./byte-reader.ts";
+import { RdbReader, RdbFormatError, type UnpackingMeter } from "./rdb-reader.ts";
 import {
   type RdbConsumer,
   type RdbGroup,
@@ -70,7 +70,7 @@ export function* partsOfDump(
   version: number,
   bytesMax: number,
 ): Generator<readonly Uint8Array[], void> {
-  const reader = new ByteReader(content, meter);
+  const reader = new RdbReader(content, meter);
   const [kind = -1] = content;
   if (kind === kinds.string) {
     reader.byte();

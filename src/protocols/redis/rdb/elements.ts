@@ -1,7 +1,7 @@
 // The elements of a value, without holding all of them. Compressed, a megabyte may have tens of
 // millions, and each would take a hundred bytes of memory.
 
-import { ByteReader } from "./byte-reader.ts";
+import { RdbReader } from "./rdb-reader.ts";
 
 /** Can be walked any number of times. */
 export interface Elements<T> extends Iterable<T> {
@@ -17,8 +17,8 @@ const keptBytesMax = 64 * 1024;
  * Those of a large value are unpacked anew for each later walk.
  */
 export function readElements<T>(
-  reader: ByteReader,
-  read: (reader: ByteReader) => Iterable<T>,
+  reader: RdbReader,
+  read: (reader: RdbReader) => Iterable<T>,
   check?: (element: T) => void,
 ): Elements<T> {
   if (reader.meter?.isLazy === true) {
@@ -41,5 +41,5 @@ export function readElements<T>(
     return kept;
   }
   // Later walks are not counted again.
-  return { length, [Symbol.iterator]: () => read(new ByteReader(bytes))[Symbol.iterator]() };
+  return { length, [Symbol.iterator]: () => read(new RdbReader(bytes))[Symbol.iterator]() };
 }

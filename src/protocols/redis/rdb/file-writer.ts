@@ -1,8 +1,7 @@
 // Writes a file as Redis saves it ("dump.rdb"), in pieces. Redis 7.0 and later load it, and so does
 // `savedKeys`.
 
-import { concatBytes } from "../../../base/index.ts";
-import { ByteWriter } from "../resp/byte-writer.ts";
+import { ByteWriter, concatBytes } from "../../../base/index.ts";
 import { Checksum } from "./checksum.ts";
 import { lengthBytes } from "./strings.ts";
 

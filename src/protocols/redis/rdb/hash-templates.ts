@@ -4,7 +4,7 @@
 import { concatBytes } from "../../../base/index.ts";
 import type { HashField } from "../../../state/keyspace/index.ts";
 import { integerOf } from "../commands/arguments/arguments.ts";
-import { ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { RdbReader, RdbFormatError } from "./rdb-reader.ts";
 import { readElements } from "./elements.ts";
 import { readListpack } from "./packed-elements.ts";
 import { readLength, readMany, readPacked, readString } from "./strings.ts";
@@ -21,7 +21,7 @@ export const templateKinds = {
 const packedNames = 0;
 const plainNames = 1;
 
-function readNames(reader: ByteReader): Iterable<Uint8Array> {
+function readNames(reader: RdbReader): Iterable<Uint8Array> {
   switch (readLength(reader)) {
     case packedNames:
       return readListpack(readPacked(reader));
@@ -33,7 +33,7 @@ function readNames(reader: ByteReader): Iterable<Uint8Array> {
 }
 
 /** Behind the kind of a dump. */
-export function* readTemplateHash(reader: ByteReader, kind: number): Generator<HashField, void> {
+export function* readTemplateHash(reader: RdbReader, kind: number): Generator<HashField, void> {
   const names = readElements(reader, readNames);
   const packed = kind === templateKinds.packed ? readListpack(readPacked(reader)) : undefined;
   packed?.next();
@@ -59,12 +59,12 @@ export class HashTemplates {
   }
 
   fieldCount(number: number): number {
-    return readLength(new ByteReader(this.#get(number)));
+    return readLength(new RdbReader(this.#get(number)));
   }
 
   /** Of packed values as they are written. */
   numberOf(values: Uint8Array): number {
-    const [first] = readListpack(readPacked(new ByteReader(values)));
+    const [first] = readListpack(readPacked(new RdbReader(values)));
     return Number(first && integerOf(first));
   }
 

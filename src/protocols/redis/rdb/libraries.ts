@@ -1,7 +1,7 @@
 // Libraries of functions: their codes one after the other, as FUNCTION DUMP and files have them.
 
 import { concatBytes } from "../../../base/index.ts";
-import { ByteReader, RdbFormatError, type UnpackingMeter } from "./byte-reader.ts";
+import { RdbReader, RdbFormatError, type UnpackingMeter } from "./rdb-reader.ts";
 import { readString, stringBytes } from "./strings.ts";
 
 /** Stands before each. */
@@ -13,7 +13,7 @@ export function libraryBytes(codes: readonly Uint8Array[]): Uint8Array {
 
 /** Throws RdbFormatError. */
 export function readLibraries(bytes: Uint8Array, meter?: UnpackingMeter): readonly Uint8Array[] {
-  const reader = new ByteReader(bytes, meter);
+  const reader = new RdbReader(bytes, meter);
   const codes: Uint8Array[] = [];
   while (reader.left > 0) {
     if (reader.byte() !== libraryMark) {

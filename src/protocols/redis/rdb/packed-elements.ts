@@ -1,9 +1,8 @@
 // Small collections as Redis packs them into one string: listpacks (since 7.0), ziplists (before),
 // zipmaps (hashes before 2.6), and sets of integers.
 
-import { utf8 } from "../../../base/index.ts";
-import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
-import { ByteWriter } from "../resp/byte-writer.ts";
+import { ByteWriter, utf8 } from "../../../base/index.ts";
+import { type RdbReader, RdbFormatError } from "./rdb-reader.ts";
 
 const end = 0xff;
 
@@ -15,7 +14,7 @@ function textOf(value: bigint | number): Uint8Array {
  * The size of the whole (4 bytes) and the number of elements (2), which are not needed; the
  * elements, and an end mark.
  */
-export function* readListpack(reader: ByteReader): Generator<Uint8Array, void> {
+export function* readListpack(reader: RdbReader): Generator<Uint8Array, void> {
   reader.bytes(6);
   for (let code = reader.byte(); code !== end; code = reader.byte()) {
     const before = reader.left + 1;
@@ -32,7 +31,7 @@ export function* readListpack(reader: ByteReader): Generator<Uint8Array, void> {
  */
 const paddedLengths: readonly number[] = [2 ** 14 - 1, 2 ** 21 - 1, 2 ** 28 - 1];
 
-function skipBackwardLength(reader: ByteReader, length: number): void {
+function skipBackwardLength(reader: RdbReader, length: number): void {
   const first = reader.byte();
   for (let rest = length; rest >= 128; rest = Math.floor(rest / 128)) {
     reader.byte();
@@ -42,7 +41,7 @@ function skipBackwardLength(reader: ByteReader, length: number): void {
   }
 }
 
-function readListpackElement(reader: ByteReader, code: number): Uint8Array {
+function readListpackElement(reader: RdbReader, code: number): Uint8Array {
   if (code < 0x80) {
     return textOf(code);
   }
@@ -124,7 +123,7 @@ function writeBackwardLength(writer: ByteWriter, length: number, isPadded: boole
 }
 
 /** The size of the whole, where the last element stands (4 bytes each), and the number of them. */
-export function* readZiplist(reader: ByteReader): Generator<Uint8Array, void> {
+export function* readZiplist(reader: RdbReader): Generator<Uint8Array, void> {
   reader.bytes(10);
   // Each follows the length of the one before it.
   for (let length = reader.byte(); length !== end; length = reader.byte()) {
@@ -144,7 +143,7 @@ const ziplistIntegerBytes: ReadonlyMap<number, number> = new Map([
   [0xfe, 1],
 ]);
 
-function readZiplistElement(reader: ByteReader, code: number): Uint8Array {
+function readZiplistElement(reader: RdbReader, code: number): Uint8Array {
   if (code < 0x40) {
     return reader.bytes(code);
   }
@@ -164,7 +163,7 @@ function readZiplistElement(reader: ByteReader, code: number): Uint8Array {
   return textOf(reader.signed(integerBytes));
 }
 
-export function* readIntegerSet(reader: ByteReader): Generator<Uint8Array, void> {
+export function* readIntegerSet(reader: RdbReader): Generator<Uint8Array, void> {
   const width = reader.unsigned(4);
   const length = reader.unsigned(4);
   if (![2, 4, 8].includes(width) || length * width !== reader.left) {
@@ -180,7 +179,7 @@ export function* readIntegerSet(reader: ByteReader): Generator<Uint8Array, void>
  * The number of fields (1 byte), which is not needed; fields and values in turn, each behind its
  * length; and an end mark. The length of a value is followed by that of the unused bytes behind it.
  */
-export function* readZipmap(reader: ByteReader): Generator<Uint8Array, void> {
+export function* readZipmap(reader: RdbReader): Generator<Uint8Array, void> {
   const lengthOf = (code: number): number => (code === 254 ? reader.unsigned(4) : code);
   reader.byte();
   for (let code = reader.byte(); code !== end; code = reader.byte()) {

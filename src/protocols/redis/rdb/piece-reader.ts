@@ -1,7 +1,7 @@
 // Reads a file of any size in pieces, and keeps its checksum.
 
 import { emptyBytes } from "../../../base/index.ts";
-import { RdbFormatError } from "./byte-reader.ts";
+import { RdbFormatError } from "./rdb-reader.ts";
 import { Checksum } from "./checksum.ts";
 
 /** Fills `into` from its start; gives how many bytes there were, 0 at the end. */

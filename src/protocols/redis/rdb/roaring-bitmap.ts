@@ -1,7 +1,7 @@
 // The compressed bitmaps of Redis 8.12, which become strings here. The format is the one for
 // 64 bits of https://github.com/RoaringBitmap/RoaringFormatSpec.
 
-import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { type RdbReader, RdbFormatError } from "./rdb-reader.ts";
 import { readLength, readPacked } from "./strings.ts";
 
 /** 2^32 bits, as in the longest string. */
@@ -63,7 +63,7 @@ class BitWriter {
 }
 
 /** Those of 2^32 bits, from `start` on. */
-function readContainers(reader: ByteReader, start: number, writer: BitWriter): void {
+function readContainers(reader: RdbReader, start: number, writer: BitWriter): void {
   const cookie = reader.unsigned(4);
   const hasRuns = cookie % 65_536 === cookies.withRuns;
   if (!hasRuns && cookie !== cookies.withoutRuns) {
@@ -92,7 +92,7 @@ function readContainers(reader: ByteReader, start: number, writer: BitWriter): v
 }
 
 /** Behind the kind. Throws RdbFormatError, also for one that is longer than any string. */
-export function readRoaringBitmap(reader: ByteReader): Uint8Array {
+export function readRoaringBitmap(reader: RdbReader): Uint8Array {
   const lengthBytes = readLength(reader);
   if (lengthBytes > lengthBytesMax) {
     throw new RdbFormatError("a bitmap is longer than any string");

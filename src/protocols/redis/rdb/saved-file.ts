@@ -7,7 +7,7 @@
 
 import { emptyBytes, equalBytes, fromUtf8 } from "../../../base/index.ts";
 import { requestBytesMax } from "../resp/request-parser.ts";
-import { ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { RdbReader, RdbFormatError } from "./rdb-reader.ts";
 import { HashTemplates, templateKinds } from "./hash-templates.ts";
 import { libraryMark } from "./libraries.ts";
 import { PieceReader, type ReadPiece } from "./piece-reader.ts";
@@ -15,7 +15,7 @@ import { streamKinds } from "./stream.ts";
 import { readAnyLength, readString } from "./strings.ts";
 import { isOfValkey, kindIn, kinds, otherKinds } from "./value.ts";
 
-export { ByteReader, RdbFormatError } from "./byte-reader.ts";
+export { RdbReader, RdbFormatError } from "./rdb-reader.ts";
 export { readLibraries } from "./libraries.ts";
 export {
   contentOfDump,
@@ -168,10 +168,10 @@ class SavedFile {
         this.#databaseIndex = this.#length();
         return;
       case marks.deadlineMs:
-        this.#deadlineMs = Number(new ByteReader(reader.bytes(8)).signed(8));
+        this.#deadlineMs = Number(new RdbReader(reader.bytes(8)).signed(8));
         return;
       case marks.deadlineSeconds:
-        this.#deadlineMs = 1000 * new ByteReader(reader.bytes(4)).unsigned(4);
+        this.#deadlineMs = 1000 * new RdbReader(reader.bytes(4)).unsigned(4);
         return;
       case marks.information:
         return this.#information();
@@ -220,7 +220,7 @@ class SavedFile {
       length = this.#skipString();
     });
     const isWhole = written !== undefined && length <= requestBytesMax;
-    return isWhole ? readString(new ByteReader(written)) : undefined;
+    return isWhole ? readString(new RdbReader(written)) : undefined;
   }
 
   #skipValue(kind: number, key: Uint8Array): void {

@@ -1,6 +1,6 @@
 // Streams as DUMP holds them: nodes of entries, then what the stream and its groups are.
 
-import { concatBytes, emptyBytes } from "../../../base/index.ts";
+import { ByteWriter, concatBytes, emptyBytes } from "../../../base/index.ts";
 import {
   type Consumer,
   deliveriesOf,
@@ -12,9 +12,8 @@ import {
   streamId,
   timeOfId,
 } from "../../../state/keyspace/index.ts";
-import { ByteWriter } from "../resp/byte-writer.ts";
 import { integerOf, latin1 } from "../commands/arguments/arguments.ts";
-import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { type RdbReader, RdbFormatError } from "./rdb-reader.ts";
 import { type Elements, readElements } from "./elements.ts";
 import { listpackBytes, readListpack } from "./packed-elements.ts";
 import {
@@ -89,7 +88,7 @@ function countOf(value: bigint): number {
   return Math.min(Number(value), Number.MAX_SAFE_INTEGER);
 }
 
-function readId(reader: ByteReader): StreamId {
+function readId(reader: RdbReader): StreamId {
   const time = readLong(reader);
   return streamId(time, readLong(reader));
 }
@@ -103,7 +102,7 @@ function idOf(bytes: Uint8Array): StreamId {
 }
 
 /** Ids count from that of the node; entries with its fields leave them out. */
-function* readNode(reader: ByteReader): Generator<StreamEntry, void> {
+function* readNode(reader: RdbReader): Generator<StreamEntry, void> {
   const first = idOf(readString(reader));
   const elements = readListpack(readPacked(reader));
   let next = elements.next();
@@ -148,18 +147,18 @@ function* readNode(reader: ByteReader): Generator<StreamEntry, void> {
   }
 }
 
-function readIds(reader: ByteReader): StreamId[] {
+function readIds(reader: RdbReader): StreamId[] {
   return [...readMany(reader, () => idOf(reader.bytes(idSizeBytes)))];
 }
 
-function readConsumer(reader: ByteReader, kind: number): RdbConsumer {
+function readConsumer(reader: RdbReader, kind: number): RdbConsumer {
   const name = readString(reader);
   const seenMs = safe(reader.signed(8));
   const active = kind >= streamKinds.withActiveTimes ? reader.signed(8) : BigInt(seenMs);
   return { name, seenMs, activeMs: active < 0n ? 0 : safe(active), pending: readIds(reader) };
 }
 
-function readPending(reader: ByteReader): RdbPending {
+function readPending(reader: RdbReader): RdbPending {
   return {
     id: idOf(reader.bytes(idSizeBytes)),
     deliveredMs: safe(reader.signed(8)),
@@ -167,7 +166,7 @@ function readPending(reader: ByteReader): RdbPending {
   };
 }
 
-function readGroup(reader: ByteReader, kind: number): RdbGroup {
+function readGroup(reader: RdbReader, kind: number): RdbGroup {
   const name = readString(reader);
   const lastId = readId(reader);
   const read = kind === streamKinds.first ? unknownCount : readLong(reader);
@@ -201,7 +200,7 @@ export function withReleased(
 }
 
 /** What XADD with IDMP remembers to tell repeated entries. Dumps do not bring it over. */
-function skipProducers(reader: ByteReader): void {
+function skipProducers(reader: RdbReader): void {
   // For how long and how many.
   readLong(reader);
   readLong(reader);
@@ -219,12 +218,12 @@ function skipProducers(reader: ByteReader): void {
 
 /** Reads a stream behind its kind: the entries, then the rest. Throws RdbFormatError. */
 export class StreamReader {
-  readonly #reader: ByteReader;
+  readonly #reader: RdbReader;
   readonly #kind: number;
   #lastId = 0n;
   #count = 0;
 
-  constructor(reader: ByteReader, kind: number) {
+  constructor(reader: RdbReader, kind: number) {
     this.#reader = reader;
     this.#kind = kind;
   }
@@ -264,7 +263,7 @@ export class StreamReader {
 }
 
 /** Behind the kind. Throws RdbFormatError. */
-export function readRdbStream(reader: ByteReader, kind: number): RdbStream {
+export function readRdbStream(reader: RdbReader, kind: number): RdbStream {
   const stream = new StreamReader(reader, kind);
   return { entries: stream.entries(), ...stream.rest() };
 }

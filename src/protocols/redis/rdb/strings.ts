@@ -2,7 +2,7 @@
 
 import { utf8, writeU32, writeU64 } from "../../../base/index.ts";
 import { stringBytesMax } from "../commands/limits.ts";
-import { ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { RdbReader, RdbFormatError } from "./rdb-reader.ts";
 import { decompress, decompressInChunks, isPossibleLength } from "./compression.ts";
 
 const longMark = 0x81;
@@ -15,7 +15,7 @@ export interface Length {
 }
 
 export function readAnyLength(
-  reader: Pick<ByteReader, "byte" | "bytes">,
+  reader: Pick<RdbReader, "byte" | "bytes">,
   first: number = reader.byte(),
 ): Length {
   const rest = first & 0x3f;
@@ -33,7 +33,7 @@ export function readAnyLength(
   }
 }
 
-export function readLength(reader: ByteReader): number {
+export function readLength(reader: RdbReader): number {
   const { value, isSpecial } = readAnyLength(reader);
   if (isSpecial) {
     throw new RdbFormatError("a length is expected");
@@ -41,7 +41,7 @@ export function readLength(reader: ByteReader): number {
   return value;
 }
 
-export function readString(reader: ByteReader): Uint8Array {
+export function readString(reader: RdbReader): Uint8Array {
   const { value, isSpecial } = readAnyLength(reader);
   if (!isSpecial) {
     return reader.bytes(value);
@@ -62,7 +62,7 @@ export function readString(reader: ByteReader): Uint8Array {
 }
 
 /** The same for one of up to 512 MiB. A chunk is good until the next one is asked for. */
-export function readStringInChunks(reader: ByteReader): Iterable<Uint8Array> {
+export function readStringInChunks(reader: RdbReader): Iterable<Uint8Array> {
   if (reader.rest[0] !== compressedMark) {
     return [readString(reader)];
   }
@@ -75,14 +75,14 @@ export function readStringInChunks(reader: ByteReader): Iterable<Uint8Array> {
 }
 
 /** A string that has elements packed into it. */
-export function readPacked(reader: ByteReader): ByteReader {
-  return new ByteReader(readString(reader), reader.meter);
+export function readPacked(reader: RdbReader): RdbReader {
+  return new RdbReader(readString(reader), reader.meter);
 }
 
 /** As many as the length before them says; each has a byte at least. */
 export function* readMany<T>(
-  reader: ByteReader,
-  read: (reader: ByteReader) => T,
+  reader: RdbReader,
+  read: (reader: RdbReader) => T,
 ): Generator<T, void> {
   const length = readLength(reader);
   if (length > reader.left) {
@@ -96,8 +96,8 @@ export function* readMany<T>(
 
 /** The same for nodes, each of which has several elements. */
 export function* readNodes<T>(
-  reader: ByteReader,
-  read: (reader: ByteReader) => Iterable<T>,
+  reader: RdbReader,
+  read: (reader: RdbReader) => Iterable<T>,
 ): Generator<T, void> {
   for (const elements of readMany(reader, read)) {
     yield* elements;
@@ -105,7 +105,7 @@ export function* readNodes<T>(
 }
 
 /** A number of up to 64 bits, written as a length. */
-export function readLong(reader: ByteReader): bigint {
+export function readLong(reader: RdbReader): bigint {
   const first = reader.byte();
   return first === longMark
     ? reader.bytes(8).reduce((value, byte) => value * 256n + BigInt(byte), 0n)

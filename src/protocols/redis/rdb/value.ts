@@ -14,7 +14,7 @@ import {
 } from "../../../base/index.ts";
 import type { HashField, ScoredMember } from "../../../state/keyspace/index.ts";
 import { floatOf } from "../commands/arguments/arguments.ts";
-import { ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { RdbReader, RdbFormatError } from "./rdb-reader.ts";
 import { Checksum, checksumOf } from "./checksum.ts";
 import { type Elements, readElements } from "./elements.ts";
 import { readTemplateHash, templateKinds } from "./hash-templates.ts";
@@ -117,7 +117,7 @@ export function unreadableValues(dumped: Uint8Array): string | undefined {
   }
 }
 
-function readTextScore(reader: ByteReader): number {
+function readTextScore(reader: RdbReader): number {
   const length = reader.byte();
   return length === 254
     ? Number.POSITIVE_INFINITY
@@ -173,12 +173,12 @@ function* lastingMembersOf(elements: Iterable<Uint8Array>): Generator<Uint8Array
   }
 }
 
-function readField(reader: ByteReader, deadlineMs = 0): HashField {
+function readField(reader: RdbReader, deadlineMs = 0): HashField {
   return { field: readString(reader), value: readString(reader), deadlineMs };
 }
 
 /** Deadlines count from the first one; 0 is none. */
-function readFieldsWithDeadlines(reader: ByteReader): Iterable<HashField> {
+function readFieldsWithDeadlines(reader: RdbReader): Iterable<HashField> {
   const firstMs = Number(reader.signed(8));
   return readMany(reader, () => {
     const offset = readLength(reader);
@@ -187,20 +187,20 @@ function readFieldsWithDeadlines(reader: ByteReader): Iterable<HashField> {
 }
 
 /** The deadline follows the value; -1 is none. */
-function readValkeyField(reader: ByteReader): HashField {
+function readValkeyField(reader: RdbReader): HashField {
   const { field, value } = readField(reader);
   const deadlineMs = Math.min(Number(reader.signed(8)), Number.MAX_SAFE_INTEGER);
   return { field, value, deadlineMs: deadlineMs === -1 ? 0 : deadlineMs };
 }
 
-type Read<T> = (reader: ByteReader) => Iterable<T>;
+type Read<T> = (reader: RdbReader) => Iterable<T>;
 
 const strings: Read<Uint8Array> = (reader) => readMany(reader, readString);
 const listpack: Read<Uint8Array> = (reader) => readListpack(readPacked(reader));
 const ziplist: Read<Uint8Array> = (reader) => readZiplist(readPacked(reader));
 
 /** The elements of a node: one alone when it is very large. */
-function readNode(reader: ByteReader): Iterable<Uint8Array> {
+function readNode(reader: RdbReader): Iterable<Uint8Array> {
   return readLength(reader) === 1 ? [readString(reader)] : listpack(reader);
 }
 
@@ -219,7 +219,7 @@ const hashForms = new Map<number, Read<HashField>>([
   [kinds.earlyHashAsListpackWithDeadlines, listpackWithDeadlines],
 ]);
 
-function readHash(reader: ByteReader, read: Read<HashField>): RdbValue {
+function readHash(reader: RdbReader, read: Read<HashField>): RdbValue {
   const fields = readElements(reader, read, ({ deadlineMs }) => {
     if (deadlineMs < 0 || !Number.isSafeInteger(deadlineMs)) {
       throw new RdbFormatError("a deadline is no time");
@@ -228,7 +228,7 @@ function readHash(reader: ByteReader, read: Read<HashField>): RdbValue {
   return { type: "hash", fields };
 }
 
-function readSortedSet(reader: ByteReader, read: Read<ScoredMember>): RdbValue {
+function readSortedSet(reader: RdbReader, read: Read<ScoredMember>): RdbValue {
   const members = readElements(reader, read, ({ score }) => {
     if (Number.isNaN(score)) {
       throw new RdbFormatError("a score is not a number");
@@ -237,12 +237,12 @@ function readSortedSet(reader: ByteReader, read: Read<ScoredMember>): RdbValue {
   return { type: "zset", members };
 }
 
-function scoredBy(readScore: (reader: ByteReader) => number): Read<ScoredMember> {
+function scoredBy(readScore: (reader: RdbReader) => number): Read<ScoredMember> {
   return (reader) =>
     readMany(reader, () => ({ member: readString(reader), score: readScore(reader) }));
 }
 
-function readAll(reader: ByteReader, version: number): RdbValue {
+function readAll(reader: RdbReader, version: number): RdbValue {
   const kind = reader.byte();
   const known = kindIn(version, kind);
   const fields = known === undefined ? undefined : hashForms.get(known);
@@ -317,7 +317,7 @@ function sizeOf(value: RdbValue): number {
 }
 
 /** The kind, then the value. `version` is that of the format. Throws RdbFormatError. */
-export function readRdbValue(reader: ByteReader, version: number): RdbValue {
+export function readRdbValue(reader: RdbReader, version: number): RdbValue {
   const value = readAll(reader, version);
   if (sizeOf(value) === 0) {
     throw new RdbFormatError("an empty collection has no key");
@@ -420,7 +420,7 @@ const checksumBytes = 8;
 const footBytes = 2 + checksumBytes;
 
 export function versionOfDump(dumped: Uint8Array): number {
-  return new ByteReader(dumped.subarray(-footBytes)).unsigned(2);
+  return new RdbReader(dumped.subarray(-footBytes)).unsigned(2);
 }
 
 /** What `dumpOf` was given; undefined when the checksum is wrong. */

@@ -8,7 +8,7 @@
 // The format is that of the WebAssembly specification, chapter "Binary Format". The module is
 // always the same (lua-code.ts), so only the instructions of version 1.0 are known.
 
-import { assert, concatBytes, totalLength } from "../../../base/index.ts";
+import { assert, ByteReader, concatBytes, totalLength, varints } from "../../../base/index.ts";
 
 /** Addresses of two unsigned words. C code keeps nothing in the first KiB of its memory. */
 const iterationsAt = 1016;
@@ -96,14 +96,10 @@ const noResult = 0x40;
 /** Aligned to 2² bytes. */
 const wordAlignment = 2;
 
-function unsignedBytes(value: number): number[] {
-  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsignedBytes(value >>> 7)];
-}
-
 const zero = [opcodes.constant, 0];
 const access = (opcode: number, address: number): number[] => [
   ...[opcode, wordAlignment],
-  ...unsignedBytes(address),
+  ...varints(address),
 ];
 const wordAt = (address: number): number[] => [...zero, ...access(opcodes.load, address)];
 
@@ -128,46 +124,10 @@ const counting = Uint8Array.of(
   ...[opcodes.if, noResult, opcodes.unreachable, opcodes.end],
 );
 
-class Cursor {
-  readonly bytes: Uint8Array;
-  at: number;
-
-  constructor(bytes: Uint8Array, at = 0) {
-    this.bytes = bytes;
-    this.at = at;
-  }
-
-  get isAtEnd(): boolean {
-    return this.at >= this.bytes.length;
-  }
-
-  byte(): number {
-    return this.bytes[this.at++] as number;
-  }
-
-  /** LEB128. Of a signed one only the end is found. */
-  number(): number {
-    let value = 0;
-    for (let unit = 1; ; unit *= 0x80) {
-      const byte = this.byte();
-      value += (byte & 0x7f) * unit;
-      if (byte < 0x80) {
-        return value;
-      }
-    }
-  }
-
-  skipNumbers(count: number): void {
-    for (let left = count; left > 0; left--) {
-      this.number();
-    }
-  }
-
-  /** Bytes behind their length. */
-  sized(): Uint8Array {
-    const length = this.number();
-    this.at += length;
-    return this.bytes.subarray(this.at - length, this.at);
+/** Also signed ones. */
+function skipVarints(reader: ByteReader, count: number): void {
+  for (let left = count; left > 0; left--) {
+    reader.varint();
   }
 }
 
@@ -181,11 +141,11 @@ export function withLoopCounter(
 ): Uint8Array {
   const rewrite = (body: Uint8Array): Uint8Array[] =>
     countedFunction(body, body.byteOffset - module.byteOffset, isWeighted, insertions);
-  const cursor = new Cursor(module, headerBytes);
-  const pieces = [module.subarray(0, headerBytes)];
-  while (!cursor.isAtEnd) {
-    const section = cursor.byte();
-    const content = cursor.sized();
+  const reader = new ByteReader(module);
+  const pieces = [reader.bytes(headerBytes)];
+  while (reader.left > 0) {
+    const section = reader.byte();
+    const content = reader.bytes(reader.varint());
     pieces.push(
       Uint8Array.of(section),
       ...sized(section === codeSection ? rewrittenCode(content, rewrite) : [content]),
@@ -195,18 +155,18 @@ export function withLoopCounter(
 }
 
 function sized(pieces: readonly Uint8Array[]): Uint8Array[] {
-  return [Uint8Array.from(unsignedBytes(totalLength(pieces))), ...pieces];
+  return [varints(totalLength(pieces)), ...pieces];
 }
 
 function rewrittenCode(
   section: Uint8Array,
   rewrite: (body: Uint8Array) => Uint8Array[],
 ): Uint8Array[] {
-  const cursor = new Cursor(section);
-  cursor.skipNumbers(1);
-  const pieces = [section.subarray(0, cursor.at)];
-  while (!cursor.isAtEnd) {
-    pieces.push(...sized(rewrite(cursor.sized())));
+  const reader = new ByteReader(section);
+  skipVarints(reader, 1);
+  const pieces = [section.subarray(0, reader.at)];
+  while (reader.left > 0) {
+    pieces.push(...sized(rewrite(reader.bytes(reader.varint()))));
   }
   return pieces;
 }
@@ -217,23 +177,23 @@ function countedFunction(
   isWeighted: boolean,
   insertions?: Insertions,
 ): Uint8Array[] {
-  const cursor = new Cursor(body);
+  const reader = new ByteReader(body);
   // Local variables: how many, and their type.
-  cursor.skipNumbers(2 * cursor.number());
-  const locals = body.subarray(0, cursor.at);
+  skipVarints(reader, 2 * reader.varint());
+  const locals = body.subarray(0, reader.at);
   const pieces: Uint8Array[] = [];
-  let from = cursor.at;
+  let from = reader.at;
   let longCount = 0;
-  while (!cursor.isAtEnd) {
-    const opcode = cursor.byte();
-    skipOperands(cursor, opcode);
+  while (reader.left > 0) {
+    const opcode = reader.byte();
+    skipOperands(reader, opcode);
     if (opcode >= opcodes.firstLongArithmetic && opcode <= opcodes.lastLongArithmetic) {
       longCount++;
     }
-    const inserted = opcode === opcodes.loop ? counting : insertions?.get(start + cursor.at);
+    const inserted = opcode === opcodes.loop ? counting : insertions?.get(start + reader.at);
     if (inserted !== undefined) {
-      pieces.push(body.subarray(from, cursor.at), inserted);
-      from = cursor.at;
+      pieces.push(body.subarray(from, reader.at), inserted);
+      from = reader.at;
     }
   }
   const weight = Math.min(callIterationsMax, Math.floor(longCount / longInstructionsPerIteration));
@@ -241,14 +201,14 @@ function countedFunction(
   return [locals, entry, ...pieces, body.subarray(from)];
 }
 
-function skipOperands(cursor: Cursor, opcode: number): void {
+function skipOperands(reader: ByteReader, opcode: number): void {
   assert(opcode <= opcodes.lastNumeric, "an instruction of WebAssembly that is not known");
   if (opcode === opcodes.floatConstant || opcode === opcodes.doubleConstant) {
-    cursor.at += opcode === opcodes.floatConstant ? 4 : 8;
+    reader.at += opcode === opcodes.floatConstant ? 4 : 8;
   } else if (opcode === opcodes.branchTable) {
-    cursor.skipNumbers(cursor.number() + 1);
+    skipVarints(reader, reader.varint() + 1);
   } else {
-    cursor.skipNumbers(operandCounts[opcode] as number);
+    skipVarints(reader, operandCounts[opcode] as number);
   }
 }
 

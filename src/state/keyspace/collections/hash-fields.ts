@@ -14,14 +14,16 @@ import {
   partOf,
   putBytes,
   readU64,
+  readVarint,
+  varintLength,
   writeU64,
+  writeVarint,
 } from "../../../base/index.ts";
 import type { RowVisitor } from "../../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
 import { type RemovalBudget, removeWithin } from "../expiry/removal-budget.ts";
 import type { TakePart } from "../data-store.ts";
 import { nameAt, nameOfRow, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
-import { readVarint, varintBytes, writeVarint } from "../varint.ts";
 import type { Visit } from "./visit.ts";
 
 const deadlineTag = 0x64;
@@ -196,7 +198,7 @@ export class HashFields {
   /** In the record at `start`; undefined if its field has expired. */
   #valueAt(record: Uint8Array, start: number): number | undefined {
     const head = readVarint(record, start);
-    const at = start + varintBytes(head);
+    const at = start + varintLength(head);
     if (head % 2 === 0) {
       return at;
     }
@@ -329,7 +331,7 @@ export class HashFields {
 function encode({ order, deadlineMs, value }: Stored): Uint8Array {
   const head = order * 2 + (deadlineMs === 0 ? 0 : 1);
   const deadlineBytes = deadlineMs === 0 ? 0 : 8;
-  const record = newBytes(varintBytes(head) + deadlineBytes + value.length);
+  const record = newBytes(varintLength(head) + deadlineBytes + value.length);
   const at = writeVarint(record, 0, head);
   if (deadlineMs !== 0) {
     writeU64(record, at, deadlineMs);
@@ -356,7 +358,7 @@ function orderIn(record: Uint8Array): number {
 
 function decode(record: Uint8Array): Stored {
   const head = readVarint(record, 0);
-  const at = varintBytes(head);
+  const at = varintLength(head);
   const hasDeadline = head % 2 === 1;
   return {
     order: Math.floor(head / 2),

@@ -4,10 +4,16 @@
 // Changes are made in these bytes themselves. Who has got a key or a value may keep it, so a change
 // after that begins with a copy of all.
 
-import { CorruptionError, newBytes, putBytes } from "../../../base/index.ts";
+import {
+  CorruptionError,
+  newBytes,
+  putBytes,
+  readVarint,
+  varintLength,
+  writeVarint,
+} from "../../../base/index.ts";
 import type { RowVisitor, ValueRow } from "../../mvcc/contract.ts";
 import { newRecord } from "../records.ts";
-import { varintBytes, writeVarint } from "../varint.ts";
 import type { Work } from "../work.ts";
 
 /** Elements and bytes up to which a map stays in one record. */
@@ -102,7 +108,7 @@ export class PackedMap {
     this.#sizeBytes += isNew
       ? key.length + value.length + 2
       : value.length - (this.#next - this.#valueAt);
-    const headBytes = varintBytes(key.length) + varintBytes(value.length);
+    const headBytes = varintLength(key.length) + varintLength(value.length);
     const elementBytes = headBytes + key.length + value.length;
     if (isNew) {
       starts.splice(index, 0, start);
@@ -288,13 +294,6 @@ export class PackedMap {
 
 /** The number at `from`, and where it ends. */
 function longVarint(bytes: Uint8Array, from: number): [value: number, end: number] {
-  let value = 0;
-  let at = from;
-  for (let unit = 1; ; unit *= 128) {
-    const byte = bytes[at++] ?? 0;
-    value += (byte & 0x7f) * unit;
-    if (byte < 128) {
-      return [value, at];
-    }
-  }
+  const value = readVarint(bytes, from);
+  return [value, from + varintLength(value)];
 }

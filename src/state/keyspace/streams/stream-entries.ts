@@ -7,7 +7,7 @@
 //
 // The second one is there as long as the key is, so that a stream may be without entries.
 
-import { newBytes, putBytes } from "../../../base/index.ts";
+import { newBytes, putBytes, readVarint, varintLength, writeVarint } from "../../../base/index.ts";
 import type { RowVisitor } from "../../mvcc/contract.ts";
 import type { Collection, CollectionState } from "../collections/collection.ts";
 import {
@@ -17,7 +17,6 @@ import {
   streamIdMax,
   writeStreamId,
 } from "./stream-ids.ts";
-import { readVarint, varintBytes, writeVarint } from "../varint.ts";
 import type { Visit } from "../collections/visit.ts";
 
 const entryTag = 0x65;
@@ -274,7 +273,7 @@ function endKey(id: StreamId): Uint8Array {
 
 /** Of the record of an entry. */
 export function fieldsBytes(fields: readonly Uint8Array[]): number {
-  return fields.reduce((sum, { length }) => sum + varintBytes(length) + length, 0);
+  return fields.reduce((sum, { length }) => sum + varintLength(length) + length, 0);
 }
 
 export function encodeFields(fields: readonly Uint8Array[]): Uint8Array {
@@ -292,7 +291,7 @@ function decodeFields(record: Uint8Array): Uint8Array[] {
   const fields: Uint8Array[] = [];
   for (let at = 0; at < record.length;) {
     const length = readVarint(record, at);
-    const from = at + varintBytes(length);
+    const from = at + varintLength(length);
     at = from + length;
     fields.push(record.subarray(from, at));
   }
@@ -301,7 +300,7 @@ function decodeFields(record: Uint8Array): Uint8Array[] {
 
 function encodeState(state: StoredState): Uint8Array {
   const { lastId, maxDeletedId, trimmedId, added, nextNumber } = state;
-  const record = new Uint8Array(idsBytes + varintBytes(added) + varintBytes(nextNumber));
+  const record = new Uint8Array(idsBytes + varintLength(added) + varintLength(nextNumber));
   writeStreamId(record, 0, lastId);
   writeStreamId(record, streamIdBytes, maxDeletedId);
   writeStreamId(record, 2 * streamIdBytes, trimmedId);
@@ -316,6 +315,6 @@ function decodeState(record: Uint8Array): StoredState {
     maxDeletedId: readStreamId(record, streamIdBytes),
     trimmedId: readStreamId(record, 2 * streamIdBytes),
     added,
-    nextNumber: readVarint(record, idsBytes + varintBytes(added)),
+    nextNumber: readVarint(record, idsBytes + varintLength(added)),
   };
 }

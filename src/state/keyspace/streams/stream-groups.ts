@@ -15,7 +15,17 @@
 // A released entry is pending for `noConsumer`, and has no row under "o". In place of a time it has
 // a small rising number, so released entries stand first under "t", in the order of their release.
 
-import { concatBytes, emptyBytes, readU64, successor, writeU64 } from "../../../base/index.ts";
+import {
+  concatBytes,
+  emptyBytes,
+  readU64,
+  readVarint,
+  readVarints,
+  successor,
+  varintLength,
+  varints,
+  writeU64,
+} from "../../../base/index.ts";
 import type { Collection } from "../collections/collection.ts";
 import { elementKeys } from "../collections/passing-keys.ts";
 import type { StreamEntries } from "./stream-entries.ts";
@@ -26,7 +36,6 @@ import {
   streamIdMax,
   writeStreamId,
 } from "./stream-ids.ts";
-import { readVarint, readVarints, varintBytes, varints } from "../varint.ts";
 
 const groupTag = 0x67;
 const consumerTag = 0x63;
@@ -126,10 +135,10 @@ export class StreamGroup {
     this.#stream = stream;
     this.name = name;
     this.#number = readVarint(record, 0);
-    const readAt = varintBytes(this.#number);
+    const readAt = varintLength(this.#number);
     const read = readVarint(record, readAt);
     this.#position = {
-      lastId: readStreamId(record, readAt + varintBytes(read)),
+      lastId: readStreamId(record, readAt + varintLength(read)),
       read: read === 0 ? undefined : read - 1,
     };
   }

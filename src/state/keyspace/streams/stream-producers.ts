@@ -9,10 +9,16 @@
 // A producer stands behind its length (varint). A stamp is a time(8) and a rising number(8).
 // Expired messages count as absent, and later ones remove them.
 
-import { concatBytes, emptyBytes, readU64, writeU64 } from "../../../base/index.ts";
+import {
+  concatBytes,
+  emptyBytes,
+  readU64,
+  readVarints,
+  varints,
+  writeU64,
+} from "../../../base/index.ts";
 import type { Collection } from "../collections/collection.ts";
 import { readStreamId, type StreamId, streamIdBytes, writeStreamId } from "./stream-ids.ts";
-import { readVarints, varints } from "../varint.ts";
 
 const stateKey = Uint8Array.of(0x69);
 const rowTag = 0x6a;

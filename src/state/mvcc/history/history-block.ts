@@ -16,21 +16,17 @@
 // difference of revisions equals the revision. A block that is being filled keeps its offsets in an
 // array; the table is written when the block is full.
 
-import { CorruptionError, noLease } from "../../../base/index.ts";
+import {
+  CorruptionError,
+  noLease,
+  varintLength,
+  writeU32,
+  writeVarint,
+} from "../../../base/index.ts";
 import type { LeaseId } from "../../../base/index.ts";
 import type { KeyEntry } from "../tree/key-entry.ts";
 import { pairFieldTag, pairLength, putPair } from "./key-value-codec.ts";
-import {
-  getLease,
-  getU32,
-  getU48,
-  putVarint,
-  setLease,
-  setU32,
-  setU48,
-  VarintReader,
-  varintLength,
-} from "../numbers.ts";
+import { getLease, getU32, getU48, setLease, setU48, VarintReader } from "../numbers.ts";
 
 const format = 1;
 export const fixedBytes = 11;
@@ -144,15 +140,15 @@ export class HistoryBlock {
       (previousLease === noLease ? 0 : previousLeaseFlag) |
       (newEvent.level << 4);
     setU48(b, start + 1, revision);
-    setU32(b, start + 7, newEvent.sub);
-    let at = putVarint(b, start + fixedBytes, newEvent.depth);
-    at = putVarint(b, at, revision - before.mod);
-    at = putVarint(b, at, before.sub);
-    at = putVarint(b, at, before.size);
+    writeU32(b, start + 7, newEvent.sub);
+    let at = writeVarint(b, start + fixedBytes, newEvent.depth);
+    at = writeVarint(b, at, revision - before.mod);
+    at = writeVarint(b, at, before.sub);
+    at = writeVarint(b, at, before.size);
     for (let k = 1; k <= newEvent.level; k++) {
       const known = k <= before.anchors;
-      at = putVarint(b, at, known ? revision - (before.anchorRevision[k] as number) : revision);
-      at = putVarint(b, at, known ? (before.anchorSub[k] as number) : 0);
+      at = writeVarint(b, at, known ? revision - (before.anchorRevision[k] as number) : revision);
+      at = writeVarint(b, at, known ? (before.anchorSub[k] as number) : 0);
     }
     if (lease !== noLease) {
       setLease(b, at, lease);
@@ -380,10 +376,10 @@ export class HistoryBlock {
   #putTable(target: Uint8Array): void {
     let at = this.end;
     for (const offset of this.#offsets as number[]) {
-      setU32(target, at, offset);
+      writeU32(target, at, offset);
       at += offsetBytes;
     }
-    setU32(target, at, this.count);
+    writeU32(target, at, this.count);
   }
 }
 
@@ -417,7 +413,7 @@ function putBody(b: Uint8Array, start: number, newEvent: NewEvent): number {
     b[at++] = 0x01;
   }
   b[at++] = pairFieldTag;
-  at = putVarint(b, at, newEvent.pairBytes);
+  at = writeVarint(b, at, newEvent.pairBytes);
   return newEvent.deleted
     ? putPair(b, at, newEvent.key, 0, newEvent.revision, 0, noBytes, noLease)
     : putPair(

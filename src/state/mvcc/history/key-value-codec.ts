@@ -5,16 +5,16 @@
 //
 // The KeyValue of a delete event has only key and mod_revision.
 
-import { newOffHeapBytes, noLease, skipEqual } from "../../../base/index.ts";
+import {
+  newOffHeapBytes,
+  noLease,
+  skipEqual,
+  varintLength,
+  writeVarint,
+} from "../../../base/index.ts";
 import type { LeaseId } from "../../../base/index.ts";
 import type { StoredKeyValue } from "../contract.ts";
-import {
-  leaseVarintLength,
-  putLeaseVarint,
-  putVarint,
-  VarintReader,
-  varintLength,
-} from "../numbers.ts";
+import { leaseVarintLength, putLeaseVarint, VarintReader } from "../numbers.ts";
 
 export const keyTag = 0x0a;
 const createTag = 0x10;
@@ -82,24 +82,24 @@ export function putPair(
   let at = start;
   if (key.length > 0) {
     b[at++] = keyTag;
-    at = putVarint(b, at, key.length);
+    at = writeVarint(b, at, key.length);
     at = copyInto(b, at, key);
   }
   if (create !== 0) {
     b[at++] = createTag;
-    at = putVarint(b, at, create);
+    at = writeVarint(b, at, create);
   }
   if (mod !== 0) {
     b[at++] = modTag;
-    at = putVarint(b, at, mod);
+    at = writeVarint(b, at, mod);
   }
   if (version !== 0) {
     b[at++] = versionTag;
-    at = putVarint(b, at, version);
+    at = writeVarint(b, at, version);
   }
   if (value.length > 0) {
     b[at++] = valueTag;
-    at = putVarint(b, at, value.length);
+    at = writeVarint(b, at, value.length);
     at = copyInto(b, at, value);
   }
   if (lease !== noLease) {
@@ -164,7 +164,7 @@ export function encodeKeyOnly(key: Uint8Array, pair: PairNumbers): StoredKeyValu
   const length = pairLength(key.length, pair.create, pair.mod, pair.version, 0, pair.lease);
   const field = newOffHeapBytes(1 + varintLength(length) + length);
   field[0] = pairFieldTag;
-  const start = putVarint(field, 1, length);
+  const start = writeVarint(field, 1, length);
   putPair(field, start, key, pair.create, pair.mod, pair.version, noBytes, pair.lease);
   return new PairView(field, 0, field.length);
 }

@@ -1,10 +1,9 @@
 // Encodes the pairs of a range without values, many in one array. An array for each would take most
 // of the time of such a range.
 
-import { emptyBytes, newOffHeapBytes } from "../../../base/index.ts";
+import { emptyBytes, newOffHeapBytes, varintLength, writeVarint } from "../../../base/index.ts";
 import { encodeKeyOnly, keyTag, pairFieldTag, pairLength } from "../history/key-value-codec.ts";
 import { type PairNumbers, putPair } from "../history/key-value-codec.ts";
-import { putVarint, varintLength } from "../numbers.ts";
 import type { Page } from "../tree/page.ts";
 
 /** For all ranges, since one ends before the next begins. */
@@ -34,9 +33,9 @@ export class KeyOnlyPairs {
       return fieldBytes;
     }
     scratch[this.#usedBytes] = pairFieldTag;
-    const start = putVarint(scratch, this.#usedBytes + 1, length);
+    const start = writeVarint(scratch, this.#usedBytes + 1, length);
     scratch[start] = keyTag;
-    const keyStart = putVarint(scratch, start + 1, keyBytes);
+    const keyStart = writeVarint(scratch, start + 1, keyBytes);
     page.copyKey(slot, scratch, keyStart);
     putPair(scratch, keyStart + keyBytes, emptyBytes, create, mod, version, emptyBytes, lease);
     this.#usedBytes += fieldBytes;

@@ -10,7 +10,7 @@
 // redo. `redoRevision` in the meta record is the smallest revision since which a group has
 // unwritten changes.
 
-import { assert, CorruptionError } from "../../../base/index.ts";
+import { assert, CorruptionError, varintLength, writeVarint } from "../../../base/index.ts";
 import type { BatchOperation } from "../../../storage/engine/engine.ts";
 import { blockLayout } from "../tree/block-entry.ts";
 import type { Checkpoint } from "../contract.ts";
@@ -18,7 +18,7 @@ import { encodeGroup } from "../tree/directory.ts";
 import type { Group, PageRef } from "../tree/directory.ts";
 import type { BlockRewrite } from "../history/history.ts";
 import type { HistoryBlock } from "../history/history-block.ts";
-import { putVarint, VarintReader, varintLength } from "../numbers.ts";
+import { VarintReader } from "../numbers.ts";
 import type { Page } from "../tree/page.ts";
 import { makePatch } from "../tree/page-parts.ts";
 import type { RecordSpace } from "./record-keys.ts";
@@ -362,7 +362,7 @@ export function encodeMeta(meta: StoreMeta): Uint8Array {
   record[0] = metaFormat;
   let at = 1;
   for (const number of numbers) {
-    at = putVarint(record, at, number);
+    at = writeVarint(record, at, number);
   }
   return record;
 }

@@ -15,8 +15,8 @@
 // that holds both therefore overlaps no old history, and is never merged with it. Otherwise the
 // cost of a write would grow with the size of the store.
 
-import { bytesToHex, readU64, writeU64 } from "../../../base/index.ts";
-import { getU32, getU48, setU32, setU48 } from "../numbers.ts";
+import { bytesToHex, readU64, writeU32, writeU64 } from "../../../base/index.ts";
+import { getU32, getU48, setU48 } from "../numbers.ts";
 
 const revisionMax = Number.MAX_SAFE_INTEGER;
 const subMax = 0xffff_ffff;
@@ -48,7 +48,7 @@ export class RecordSpace {
     const key = new Uint8Array(13);
     key[0] = this.historyPrefix;
     writeU64(key, 1, this.isNewestFirst ? revisionMax - revision : revision);
-    setU32(key, 9, this.isNewestFirst ? subMax - sub : sub);
+    writeU32(key, 9, this.isNewestFirst ? subMax - sub : sub);
     return key;
   }
 

@@ -3,11 +3,10 @@
 // It writes the same bytes as `Writer` does key by key, but only in the common case: the key has no
 // lease, its event needs no jumps, and the tail block has space. Other keys are left to `Writer`.
 
-import { joinHalves } from "../../../base/index.ts";
+import { joinHalves, varintLength, writeVarint } from "../../../base/index.ts";
 import { deleteFlag, fixedBytes } from "../history/history-block.ts";
 import { anchorsMask, depthAt, leaseAt, levelOf, modAt, sizeAt, subAt } from "../tree/key-entry.ts";
 import { keyTag, modTag, pairFieldTag } from "../history/key-value-codec.ts";
-import { putVarint, varintLength } from "../numbers.ts";
 import { headerBytes, hiddenFlag } from "../tree/page-layout.ts";
 import { imageLength } from "../tree/page.ts";
 import type { ReplacedImages } from "./replaced-images.ts";
@@ -55,19 +54,19 @@ export function deleteInBulk(
     const sub = tail.lastSub + 1;
     bytes[start] = deleteFlag;
     putPosition(events, start + 1, revisionHigh, revision, sub);
-    let at = putVarint(bytes, start + fixedBytes, depth);
-    at = putVarint(bytes, at, revision - mod);
-    at = putVarint(bytes, at, entries.getUint32(image + subAt));
-    at = putVarint(bytes, at, entries.getUint32(image + sizeAt));
+    let at = writeVarint(bytes, start + fixedBytes, depth);
+    at = writeVarint(bytes, at, revision - mod);
+    at = writeVarint(bytes, at, entries.getUint32(image + subAt));
+    at = writeVarint(bytes, at, entries.getUint32(image + sizeAt));
     events.setUint16(at, deleteField);
     bytes[at + 2] = pairFieldTag;
-    at = putVarint(bytes, at + 3, pairBytes);
+    at = writeVarint(bytes, at + 3, pairBytes);
     bytes[at] = keyTag;
-    at = putVarint(bytes, at + 1, keyBytes);
+    at = writeVarint(bytes, at + 1, keyBytes);
     at = copyWords(events, at, entries, headerBytes, prefixBytes);
     at = copyWords(events, at, entries, image + imageLength(payloadBytes, flags), head >>> 8);
     bytes[at] = modTag;
-    tail.end = putVarint(bytes, at + 1, revision);
+    tail.end = writeVarint(bytes, at + 1, revision);
 
     replaced.pushFlags(flags);
     entries.setUint8(image, (flags & anchorsMask) | hiddenFlag);

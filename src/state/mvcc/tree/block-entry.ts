@@ -1,7 +1,8 @@
 // An entry of the block tree: the position of a block's first event, its flags, size and dead
 // bytes.
 
-import { getU32, getU48, setU32, setU48 } from "../numbers.ts";
+import { writeU32 } from "../../../base/index.ts";
+import { getU32, getU48, setU48 } from "../numbers.ts";
 import { hiddenFlag } from "./page-layout.ts";
 import type { Page } from "./page.ts";
 import type { TreeLayout } from "./tree-layout.ts";
@@ -51,8 +52,8 @@ export function writeBlockImage(image: Uint8Array, entry: BlockEntry): void {
 
 function writeImage(image: Uint8Array, sizeBytes: number, deadBytes: number): void {
   image[0] = deadBytes * 2 >= sizeBytes ? hiddenFlag : 0;
-  setU32(image, sizeAt, sizeBytes);
-  setU32(image, deadAt, deadBytes);
+  writeU32(image, sizeAt, sizeBytes);
+  writeU32(image, deadAt, deadBytes);
 }
 
 /** Counts more of a block's bytes as dead, but no more than it has. Returns how many more. */
@@ -76,7 +77,7 @@ export function positionKey(
   key: Uint8Array = new Uint8Array(positionBytes),
 ): Uint8Array {
   setU48(key, 0, revision);
-  setU32(key, 6, sub);
+  writeU32(key, 6, sub);
   return key;
 }
 

@@ -5,9 +5,16 @@
 // valid up to one revision. Group headers stay in memory; references and pages are loaded on
 // demand and can be evicted.
 
-import { compareBytes, copyBytes, CorruptionError, emptyBytes } from "../../../base/index.ts";
+import {
+  compareBytes,
+  copyBytes,
+  CorruptionError,
+  emptyBytes,
+  varintLength,
+  writeVarint,
+} from "../../../base/index.ts";
 import { FirstKeys } from "./first-keys.ts";
-import { putVarint, VarintReader, varintLength } from "../numbers.ts";
+import { VarintReader } from "../numbers.ts";
 import type { Page } from "./page.ts";
 import { PrefixSums } from "./prefix-sums.ts";
 
@@ -209,11 +216,11 @@ export function encodeGroup(group: Group, goodRevision: number): Uint8Array {
   let at = 1;
   for (let i = 0; i < keys.length; i++) {
     const key = keys[i] as Uint8Array;
-    at = putVarint(record, at, key.length);
+    at = writeVarint(record, at, key.length);
     record.set(key, at);
     at += key.length;
     for (const number of numbers[i] as number[]) {
-      at = putVarint(record, at, number);
+      at = writeVarint(record, at, number);
     }
   }
   return record;

@@ -14,10 +14,10 @@
 // any older event is at most 8 steps on each of 7 levels away, whatever the number of versions.
 // (Beyond 2 million versions, each further 2 million add a step.)
 
-import { noLease } from "../../../base/index.ts";
+import { noLease, writeU32 } from "../../../base/index.ts";
 import type { LeaseId } from "../../../base/index.ts";
 import { numberMark } from "../contract.ts";
-import { getLease, getU32, getU48, setLease, setU32, setU48 } from "../numbers.ts";
+import { getLease, getU32, getU48, setLease, setU48 } from "../numbers.ts";
 import { extrasMax } from "./page.ts";
 import { extraBytes, hiddenFlag } from "./page-layout.ts";
 import type { Page } from "./page.ts";
@@ -140,20 +140,20 @@ export class KeyEntry {
     const first = this.beginsWithZero ? beginsWithZeroFlag : beginsOtherwiseFlag;
     b[at] = (this.anchors << 4) | (this.deleted ? hiddenFlag : first);
     setU48(b, at + modAt, this.mod);
-    setU32(b, at + subAt, this.sub);
+    writeU32(b, at + subAt, this.sub);
     setU48(b, at + createAt, this.create);
     setU48(b, at + versionAt, this.version);
-    setU32(b, at + depthAt, this.depth);
+    writeU32(b, at + depthAt, this.depth);
     if (this.#isOfData) {
       setU48(b, at + leaseAt, this.number);
     } else {
       setLease(b, at + leaseAt, this.lease);
     }
-    setU32(b, at + sizeAt, this.size);
+    writeU32(b, at + sizeAt, this.size);
     let anchor = at + anchorsAt;
     for (let k = 1; k <= this.anchors; k++) {
       setU48(b, anchor, this.anchorRevision[k] as number);
-      setU32(b, anchor + 6, this.anchorSub[k] as number);
+      writeU32(b, anchor + 6, this.anchorSub[k] as number);
       anchor += extraBytes;
     }
   }

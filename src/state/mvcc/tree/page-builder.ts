@@ -1,7 +1,8 @@
 // Makes whole pages of new entries that come in order. That costs a fraction of adding them one by
 // one, which copies a page again and again as it grows.
 
-import { headOf, setU24, setU32 } from "../numbers.ts";
+import { writeU32 } from "../../../base/index.ts";
+import { headOf, setU24 } from "../numbers.ts";
 import { headerBytes, putHead, slotBytes } from "./page-layout.ts";
 import { Page } from "./page.ts";
 
@@ -65,7 +66,7 @@ function buildPage(
     const { bytes, keyEnd, image } = run;
     const suffix = run.keyStart + prefixBytes;
     setU24(record, slot, at);
-    setU32(record, slot + 3, headOf(bytes, suffix, keyEnd));
+    writeU32(record, slot + 3, headOf(bytes, suffix, keyEnd));
     slot += slotBytes;
     setU24(record, at, keyEnd - suffix);
     at += 3;

@@ -1,7 +1,7 @@
 // The sizes and the header of a page record (page.ts draws it), and the validation of its entries.
 
-import { skipEqual } from "../../../base/index.ts";
-import { getU24, getU32, headOf, setU24, setU32 } from "../numbers.ts";
+import { skipEqual, writeU32 } from "../../../base/index.ts";
+import { getU24, getU32, headOf, setU24 } from "../numbers.ts";
 
 export const format = 1;
 export const headerBytes = 32;
@@ -38,7 +38,7 @@ export function putHead(
   setU24(record, 2, prefixBytes);
   setU24(record, 5, page.count);
   setU24(record, 8, page.visible);
-  setU32(record, 11, heapEnd);
+  writeU32(record, 11, heapEnd);
 }
 
 /**

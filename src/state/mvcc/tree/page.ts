@@ -15,9 +15,9 @@
 // are free for the tree.
 
 import { commonLength, CorruptionError, emptyBytes, newBytes } from "../../../base/index.ts";
-import { putPart, skipEqual } from "../../../base/index.ts";
+import { putPart, skipEqual, writeU32 } from "../../../base/index.ts";
 import type { JoinedPairs } from "../range/joined-pairs.ts";
-import { getU24, getU32, getU48, headOf, setU24, setU32, setU48 } from "../numbers.ts";
+import { getU24, getU32, getU48, headOf, setU24, setU48 } from "../numbers.ts";
 import {
   capacityFor,
   entriesAddUp,
@@ -187,7 +187,7 @@ export class Page {
     b.copyWithin(slots - slotBytes, slots, slots + slot * slotBytes);
     this.count++;
     setU24(b, slots - slotBytes + slot * slotBytes, entry);
-    setU32(b, slots - slotBytes + slot * slotBytes + 3, headOf(key, prefix, key.length));
+    writeU32(b, slots - slotBytes + slot * slotBytes + 3, headOf(key, prefix, key.length));
     if (((image[0] as number) & hiddenFlag) === 0) {
       this.visible++;
     }
@@ -252,7 +252,7 @@ export class Page {
       putPart(b, at, old, entry, length);
       setU24(b, slotAt, at);
       const oldSlot = old.length - (this.count - slot) * slotBytes;
-      setU32(b, slotAt + 3, getU32(old, oldSlot + 3));
+      writeU32(b, slotAt + 3, getU32(old, oldSlot + 3));
       page.visible += 1 - ((old[entry + 3] as number) & hiddenFlag);
       at += length;
       slotAt += slotBytes;
@@ -482,7 +482,7 @@ export class Page {
       putPart(b, at, old, headerBytes + prefixBytes, gained);
       putPart(b, at + gained, old, suffix + lost, length - lost);
       at += length + shift;
-      setU32(b, slotAt + 3, headOf(b, at - length - shift, at));
+      writeU32(b, slotAt + 3, headOf(b, at - length - shift, at));
       slotAt += slotBytes;
     }
     page.#heapEnd = at;

@@ -6,7 +6,7 @@ import { concatBytes, emptyBytes, nobody, utf8 } from "../../../../src/base/inde
 import { PinnedRevision } from "../../../../src/state/mvcc/values/pinned-revision.ts";
 import type { QuorateNode } from "../../../../src/node/index.ts";
 import { exportIdleMsMax, Exports } from "../../../../src/protocols/redis/export/exports.ts";
-import { ByteReader } from "../../../../src/protocols/redis/rdb/byte-reader.ts";
+import { RdbReader } from "../../../../src/protocols/redis/rdb/rdb-reader.ts";
 import { savedKeys } from "../../../../src/protocols/redis/rdb/saved-file.ts";
 import { rdbValueBytes, readRdbValue } from "../../../../src/protocols/redis/rdb/value.ts";
 import type { SimProcess } from "../../../sim/process.ts";
@@ -39,7 +39,7 @@ async function open(lines: readonly string[]) {
 
 /** In one form, whichever way it was written. */
 function canonical(value: Uint8Array): string {
-  return Buffer.from(rdbValueBytes(readRdbValue(new ByteReader(value), 12))).toString("latin1");
+  return Buffer.from(rdbValueBytes(readRdbValue(new RdbReader(value), 12))).toString("latin1");
 }
 
 function valuesOf(file: Uint8Array): Map<string, string> {

@@ -2,7 +2,7 @@
 // and older ones refuse.
 
 import { describe, expect, it } from "vitest";
-import { ByteReader } from "../../../../src/protocols/redis/rdb/byte-reader.ts";
+import { RdbReader } from "../../../../src/protocols/redis/rdb/rdb-reader.ts";
 import { concatBytes, utf8 } from "../../../../src/base/index.ts";
 import { savedKeys } from "../../../../src/protocols/redis/rdb/saved-file.ts";
 import {
@@ -45,7 +45,7 @@ describe.each([16_378, 2_097_146])("a stream with a text of %i bytes", (sizeByte
 
   it("is restored from a dump of Redis 8.8, which has no zero before the backward length", () => {
     const value = Buffer.from(contentOfDump(world.reply("DUMP k") as Uint8Array) as Uint8Array);
-    const reader = new ByteReader(value.subarray(2));
+    const reader = new RdbReader(value.subarray(2));
     const firstId = readString(reader);
     const node = readString(reader);
     const zeroAt = node.lastIndexOf(0x78) + 1;

@@ -43,8 +43,8 @@ it("reads five million elements with 64 MB of memory", () => {
   const source = new URL("../../../../src/protocols/redis/rdb/saved-file.ts", import.meta.url);
   const program = `
     import { readFileSync } from "node:fs";
-    import { ByteReader, readRdbValue } from ${JSON.stringify(source)};
-    console.log(String(readRdbValue(new ByteReader(readFileSync(0)), 10).elements.length));`;
+    import { RdbReader, readRdbValue } from ${JSON.stringify(source)};
+    console.log(String(readRdbValue(new RdbReader(readFileSync(0)), 10).elements.length));`;
   const flags = ["--max-old-space-size=64", "--input-type=module"];
   const printed = execFileSync(process.execPath, [...flags, "-e", program], {
     input: listOf(40_000),

@@ -1,6 +1,7 @@
 // What DUMP makes of a large collection, written while that is read. The bytes are those of
 // `rdbValueBytes`.
 
+import { ByteWriter } from "../../../../base/index.ts";
 import type { Steps } from "../../../../base/index.ts";
 import {
   allScores,
@@ -10,7 +11,6 @@ import {
   toUnixMs,
   type Visit,
 } from "../../../../state/keyspace/index.ts";
-import { ByteWriter } from "../../resp/byte-writer.ts";
 import { lengthBytes } from "../../rdb/strings.ts";
 import { deadlineBytes, dumpInSteps, hashHeadBytes, kinds, versions } from "../../rdb/value.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -8,7 +8,7 @@ import {
   toUnixMs,
   type Work,
 } from "../../../../state/keyspace/index.ts";
-import { ByteReader, RdbFormatError } from "../../rdb/byte-reader.ts";
+import { RdbReader, RdbFormatError } from "../../rdb/rdb-reader.ts";
 import {
   contentOfDump,
   dumpOf,
@@ -108,7 +108,7 @@ export function parseDump(dumped: Uint8Array, work: Work): RdbValue {
     throw wrongChecksum;
   }
   try {
-    const reader = new ByteReader(content, work);
+    const reader = new RdbReader(content, work);
     const value = readRdbValue(reader, versionOfDump(dumped));
     if (reader.left === 0) {
       return value;

@@ -5,7 +5,7 @@
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import { Glob } from "../../glob.ts";
-import { RdbFormatError, type UnpackingMeter } from "../../rdb/byte-reader.ts";
+import { RdbFormatError, type UnpackingMeter } from "../../rdb/rdb-reader.ts";
 import { libraryBytes, readLibraries } from "../../rdb/libraries.ts";
 import { contentOfDump, dumpOf } from "../../rdb/value.ts";
 import { ErrorReply, MapReply, type Reply, SetReply } from "../../resp/reply.ts";

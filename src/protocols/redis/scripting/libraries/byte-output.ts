@@ -1,6 +1,6 @@
 // Bytes that are written one after the other, for a string of a script.
 
-import { ByteWriter } from "../../resp/byte-writer.ts";
+import { ByteWriter } from "../../../../base/index.ts";
 import { heapBytesMax } from "../lua-heap.ts";
 import { LuaLimitError } from "../lua-error.ts";
 

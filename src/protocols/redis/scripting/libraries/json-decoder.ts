@@ -1,7 +1,6 @@
 // cjson.decode: pushes what a JSON text says as a value of Lua.
 
-import { utf8 } from "../../../../base/index.ts";
-import { ByteWriter } from "../../resp/byte-writer.ts";
+import { ByteWriter, utf8 } from "../../../../base/index.ts";
 import { latin1 } from "../../commands/arguments/arguments.ts";
 import { arrayMark, type JsonSettings } from "./json-encoder.ts";
 import { LuaError, LuaLimitError } from "../lua-error.ts";

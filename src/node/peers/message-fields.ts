@@ -1,12 +1,12 @@
-// Reads and writes fixed binary formats: big endian, with 8 bytes for counters and ids.
+// Reads and writes the fields of messages between members: big endian, with 8 bytes for counters
+// and ids.
 
 import {
-  DecodeError,
   assert,
+  ByteReader,
+  DecodeError,
   emptyBytes,
-  joinHalves,
   newBytes,
-  readU32,
   writeU32,
   writeU64,
 } from "../../base/index.ts";
@@ -18,7 +18,7 @@ const scratch = new DataView(new ArrayBuffer(8));
 /** A copy of larger values would cost more, as garbage, than a part of their own in a write. */
 const copiedBytesMax = 16 * 1024;
 
-/** What `ByteSink.attach` needs of the buffer for a value. */
+/** What `MessageWriter.attach` needs of the buffer for a value. */
 export function attachedSizeBytes({ length }: Uint8Array): number {
   return length > copiedBytesMax ? 0 : length;
 }
@@ -39,8 +39,8 @@ function newMessageBytes(length: number): Uint8Array {
   return free.subarray(0, length);
 }
 
-/** Fills a buffer whose size is known beforehand. */
-export class ByteSink {
+/** Unlike ByteWriter it fills a buffer of a known size, and does not copy large values. */
+export class MessageWriter {
   readonly #bytes: Uint8Array;
   #offset = 0;
   /** All before `#partOffset`, and the values that were not copied. */
@@ -104,33 +104,13 @@ export class ByteSink {
 }
 
 /** Reads what a peer sent; a read past the end and a value out of range throw DecodeError. */
-export class ByteCursor {
-  readonly #bytes: Uint8Array;
-  #offset = 0;
-
+export class MessageReader extends ByteReader {
   constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  u8(): number {
-    return this.#bytes[this.#take(1)] as number;
-  }
-
-  u32(): number {
-    return readU32(this.#bytes, this.#take(4));
-  }
-
-  counter(): number {
-    const at = this.#take(8);
-    const high = readU32(this.#bytes, at);
-    if (high > 0x1f_ffff) {
-      throw new DecodeError("counter beyond 2^53 - 1");
-    }
-    return joinHalves(high, readU32(this.#bytes, at + 4));
+    super(bytes, DecodeError);
   }
 
   index(): LogIndex {
-    return this.counter() as LogIndex;
+    return this.u64() as LogIndex;
   }
 
   indexAfter(index: LogIndex, distance: number): LogIndex {
@@ -141,42 +121,18 @@ export class ByteCursor {
   }
 
   term(): Term {
-    return this.counter() as Term;
+    return this.u64() as Term;
   }
 
   memberId(): MemberId {
-    scratch.setUint32(0, this.u32());
-    scratch.setUint32(4, this.u32());
-    return scratch.getBigUint64(0) as MemberId;
+    return this.bigU64() as MemberId;
   }
 
   boolean(): boolean {
-    const byte = this.u8();
+    const byte = this.byte();
     if (byte > 1) {
       throw new DecodeError(`not a boolean: ${byte}`);
     }
     return byte === 1;
-  }
-
-  /** A view of the next `length` bytes. */
-  bytes(length: number): Uint8Array {
-    const at = this.#take(length);
-    return this.#bytes.subarray(at, at + length);
-  }
-
-  /** Nothing may be left. */
-  end(): void {
-    if (this.#offset !== this.#bytes.length) {
-      throw new DecodeError(`${this.#bytes.length - this.#offset} bytes too many`);
-    }
-  }
-
-  #take(length: number): number {
-    const at = this.#offset;
-    if (length > this.#bytes.length - at) {
-      throw new DecodeError("cut off");
-    }
-    this.#offset = at + length;
-    return at;
   }
 }

@@ -1,7 +1,7 @@
-// Bytes that are written one after the other. An array for each element of a large value would cost
-// several times as much.
+// A growing buffer that is written from the front. Protobuf is written from the back
+// (wire/writer.ts), and Raft's messages into buffers of their exact size, without copying entries.
 
-import { putPart } from "../../../base/index.ts";
+import { putPart } from "./bytes.ts";
 
 export class ByteWriter {
   #bytes = new Uint8Array(256);
