@@ -27,7 +27,7 @@ import type {
   OperationResult,
   TxnResult,
 } from "../state/apply/command.ts";
-import type { AnyOperation } from "../state/apply/operation.ts";
+import type { Operation } from "../state/apply/operation.ts";
 import type { AuthReader } from "../state/auth/index.ts";
 import type { Member } from "../state/membership/index.ts";
 import type { KeyRange, PinnedReader, ReadSteps, StoreReader } from "../state/mvcc/contract.ts";
@@ -242,7 +242,7 @@ export interface Operations {
    * it outlasts any outage.
    */
   execute<Request, Value>(
-    operation: AnyOperation<Request, Value>,
+    operation: Operation<Request, Value>,
     request: Request,
     caller?: Caller,
     onPart?: (part: OperationResult<Value>) => void,

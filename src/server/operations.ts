@@ -2,10 +2,10 @@
 // the tools that read a data directory.
 
 import { memcachedTransaction } from "../protocols/memcached/index.ts";
-import type { AnyOperation } from "../node/index.ts";
+import type { Operation } from "../node/index.ts";
 import { redisTransaction } from "../protocols/redis/index.ts";
 
-export const registeredOperations: readonly AnyOperation[] = [
-  redisTransaction as AnyOperation,
-  memcachedTransaction as AnyOperation,
+export const registeredOperations: readonly Operation[] = [
+  redisTransaction as Operation,
+  memcachedTransaction as Operation,
 ];

@@ -31,7 +31,6 @@ export function regressions(): Regression[] {
         readsDuringInstall: false,
         transferMs: 0,
         stepKeysMax: 256,
-        operations: false,
         redis: false,
         scripts: false,
         allCommands: false,

@@ -18,7 +18,6 @@ export type OperationKind =
   | "compaction"
   | "leaseGrant"
   | "leaseRevoke"
-  | "operation"
   | "read"
   | "serializableRead"
   | "keepAlive"

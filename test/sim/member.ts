@@ -14,10 +14,8 @@ import type { Operation } from "../../src/state/apply/index.ts";
 import type { Store } from "../../src/state/mvcc/contract.ts";
 import { QuorateNode, openState } from "../../src/node/index.ts";
 import type { NodeConfig, NodeStatus } from "../../src/node/index.ts";
-import type { AnyOperation } from "../../src/node/handle.ts";
 import { memcachedTransaction } from "../../src/protocols/memcached/index.ts";
 import { redisTransactionWith } from "../../src/protocols/redis/commands/transaction.ts";
-import { compareAndAdd } from "../state/apply/compare-and-add.ts";
 import { Device } from "./devices/device.ts";
 import type { EffectPoint } from "./devices/device.ts";
 import type { VirtualDisk } from "./devices/disk.ts";
@@ -63,16 +61,6 @@ class ReadableRegistry extends MetricsRegistry {
     return this.#gauges.get(name)?.value ?? Number.NaN;
   }
 }
-
-/** Needs a feature level, as every operation does, and leaves the state as it is. */
-export const doNothing: Operation<undefined, undefined> = {
-  number: 8,
-  name: "DoNothing",
-  request: { encode: () => new Uint8Array(0), decode: () => undefined },
-  stoppedBy: () => false,
-  rights: () => undefined,
-  execute: () => undefined,
-};
 
 /**
  * Compaction forgives what one write adds beyond half of the debt that it allows. So that must be
@@ -346,10 +334,8 @@ export class SimMember {
       },
     };
     const operations = [
-      doNothing,
-      compareAndAdd,
-      redisTransactionWith(this.#scriptEngine as SimScriptEngine) as AnyOperation,
-      memcachedTransaction as AnyOperation,
+      redisTransactionWith(this.#scriptEngine as SimScriptEngine) as Operation,
+      memcachedTransaction as Operation,
     ];
     const opened = await openState(disk.engine, { ...config, rng, operations });
     const first = disk.recovered.snapshot?.index ?? 0;

@@ -1,7 +1,7 @@
 // The API as a client may understand it, in its plainest form: applied command by command in the
 // order of the log it says what every answer must be. Second opinion to mvcc, apply and lease.
 
-import { emptyBytes, fromUtf8, utf8 } from "../../src/base/index.ts";
+import { emptyBytes, fromUtf8 } from "../../src/base/index.ts";
 import type { CommandKind } from "../../src/state/apply/index.ts";
 import {
   CompactionRequest,
@@ -15,8 +15,6 @@ import {
   TxnRequest,
 } from "../../src/wire/index.ts";
 import type { Compare, RangeRequest, RequestOp } from "../../src/wire/index.ts";
-import { compareAndAddIn } from "../state/apply/compare-and-add.ts";
-import type { CompareAndAddRequest, CompareAndAddValue } from "../state/apply/compare-and-add.ts";
 
 export interface Pair {
   readonly key: string;
@@ -86,8 +84,6 @@ export class Model {
         return this.#revoke(LeaseRevokeRequest.decode(body).id);
       case "leaseExpiry":
         return this.#expire(LeaseExpiry.decode(body), term);
-      case "operation":
-        return this.#add(compareAndAddIn(body));
       default:
         return `done r${this.revision}`;
     }
@@ -126,23 +122,6 @@ export class Model {
     const answer = this.#putIn(request);
     this.#commit();
     return answer;
-  }
-
-  #add(request: CompareAndAddRequest | undefined): string {
-    if (request === undefined) {
-      return `operation r${this.revision} undefined`;
-    }
-    const { key, expected, delta } = request;
-    const value = Number(this.#pairs.get(text(key))?.value ?? 0);
-    let answer: CompareAndAddValue = { kind: "notANumber" };
-    if (!Number.isNaN(value) && expected !== undefined && expected !== value) {
-      answer = { kind: "different", value };
-    } else if (!Number.isNaN(value)) {
-      answer = { kind: "added", value: value + delta };
-      this.#putIn(PutRequest.create({ key, value: utf8(String(answer.value)) }));
-      this.#commit();
-    }
-    return `operation r${this.revision} ${JSON.stringify(answer)}`;
   }
 
   #checkPut(request: PutRequest): string | undefined {

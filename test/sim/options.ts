@@ -92,8 +92,6 @@ export interface SimOptions {
   readonly isNewCluster: boolean;
   /** Whether there are users, and authentication is turned on and off. */
   readonly auth: boolean;
-  /** Whether clients ask for an operation that was registered from outside of apply. */
-  readonly operations: boolean;
   /** Whether there are Redis clients, too. */
   readonly redis: boolean;
   /** Whether Redis clients, if there are any, run scripts, too. */
@@ -187,7 +185,6 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     stepKeysMax: pick(new SeededRng(seed, 14), [1, 2, 256]),
     introductionIntervalMs: pick(new SeededRng(seed, 17), [1_000, 3_000, 60_000]),
     isNewCluster: new SeededRng(seed, 61).below(2) === 0,
-    operations: new SeededRng(seed, 19).below(2) === 0,
     redis: usesStore || cache,
     scripts: new SeededRng(seed, 23).below(2) === 0,
     allCommands: new SeededRng(seed, 24).below(3) === 0,

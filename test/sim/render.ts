@@ -59,8 +59,6 @@ export function renderResult(result: CommandResult): string {
       return `grant r${result.revision} ${result.id} ${result.ttlSeconds}`;
     case "leaseRevoke":
       return `revoke r${result.revision}`;
-    case "operation":
-      return `operation r${result.revision} ${JSON.stringify(result.value)}`;
     case "token":
       return `token ${result.token}`;
     case "error":

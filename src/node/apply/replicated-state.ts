@@ -12,7 +12,7 @@ import {
   revisionBumpKey,
   RevisionBumps,
 } from "../../state/apply/index.ts";
-import type { AnyOperation, BegunEntry, ReplicatedParts } from "../../state/apply/index.ts";
+import type { Operation, BegunEntry, ReplicatedParts } from "../../state/apply/index.ts";
 import { authKey, AuthStore, roleRange, userRange } from "../../state/auth/index.ts";
 import { Lessor, leaseRange } from "../../state/lease/index.ts";
 import { decodeMembership, membershipKey } from "../../state/membership/index.ts";
@@ -67,7 +67,7 @@ export interface StateOptions {
   /** Sizes of the store's records, where they are not to be the usual ones. */
   readonly store?: Partial<StoreConfig> | undefined;
   /** Commands that front ends add to those of apply; the same on every member. */
-  readonly operations?: readonly AnyOperation[] | undefined;
+  readonly operations?: readonly Operation[] | undefined;
 }
 
 /** Opens the state that `engine` holds, up to its applied index. */

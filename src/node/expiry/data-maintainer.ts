@@ -231,7 +231,7 @@ export class DataMaintainer {
   /** Looks at every result that concerns the data store, in the order of the log. */
   applied(result: CommandResult): void {
     if (result.kind === "operation") {
-      const executedMs = this.time.stored.clockMs + (result.clockAgeMs ?? 0);
+      const executedMs = this.time.stored.clockMs + result.clockAgeMs;
       this.#executedMs = Math.max(this.#executedMs, executedMs);
     }
     if (result.kind !== "dataMaintenance") {

@@ -7,7 +7,7 @@ import { describeIdentity, inspectDirectory, problemOf } from "../../storage/ind
 import type { Finding, ReadLog, Report, Shadow } from "../../storage/index.ts";
 import { commonDatabase, KeySpace } from "../../state/keyspace/index.ts";
 import { KeyValue } from "../../wire/index.ts";
-import type { AnyOperation } from "../handle.ts";
+import type { Operation } from "../handle.ts";
 import { hashCopy } from "../integrity/data-hash.ts";
 import { loading } from "../loading/loading.ts";
 import { keysInPiece } from "../loading/batch-size.ts";
@@ -25,7 +25,7 @@ export interface CheckOptions {
   /** What is being done, and how far it has come, as text. */
   readonly onProgress: (text: string) => void;
   /** What front ends add to the commands of the log. */
-  readonly operations: readonly AnyOperation[];
+  readonly operations: readonly Operation[];
 }
 
 /** What a directory holds, as far as it could be read. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { CorruptionError, SeededRng } from "../../base/index.ts";
 import { inspectDirectory, openDataDirectory } from "../../storage/index.ts";
 import type { Finding } from "../../storage/index.ts";
-import type { AnyOperation, HashResult } from "../handle.ts";
+import type { Operation, HashResult } from "../handle.ts";
 import { hashState, replayLog } from "./offline-state.ts";
 import { openState } from "../apply/replicated-state.ts";
 import type { OpenedState } from "../apply/replicated-state.ts";
@@ -21,7 +21,7 @@ export interface OfflineHashOptions {
   readonly revision: number;
   readonly onProgress: (text: string) => void;
   /** What front ends add to the commands of the log. */
-  readonly operations: readonly AnyOperation[];
+  readonly operations: readonly Operation[];
 }
 
 /**

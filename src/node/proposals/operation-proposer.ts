@@ -1,6 +1,6 @@
 // Proposes the operations of Redis and Memcached.
 
-import { type AnyOperation, encodeOperation } from "../../state/apply/index.ts";
+import { type Operation, encodeOperation } from "../../state/apply/index.ts";
 import { type Caller, nobody } from "../../base/index.ts";
 import type { ErrorResult, OperationResult, Operations, PeerMessaging } from "../handle.ts";
 import type { Parts } from "../parts.ts";
@@ -25,7 +25,7 @@ export class OperationProposer implements Operations {
   }
 
   execute<Request, Value>(
-    operation: AnyOperation<Request, Value>,
+    operation: Operation<Request, Value>,
     request: Request,
     caller: Caller = nobody,
     onPart?: (part: OperationResult<Value>) => void,

@@ -13,7 +13,7 @@ import { CallerRights } from "./caller-rights.ts";
 import type { CommandResult, CommitSink } from "./command.ts";
 import { CommandTable } from "./command-table.ts";
 import type { CommandDefinition, Execution, Position, ReplicatedParts } from "./definition.ts";
-import type { AnyOperation } from "./operation.ts";
+import type { Operation } from "./operation.ts";
 import {
   dataDryRunLimits,
   namedTogetherMin,
@@ -100,7 +100,7 @@ interface DecodedCommand {
 
 export class Applier {
   /** Those that were registered; every state of this member must know the same. */
-  readonly operations: readonly AnyOperation[];
+  readonly operations: readonly Operation[];
   readonly #parts: ReplicatedParts;
   readonly #table: CommandTable;
   /** Commits of a command that was aborted to load records: it goes on where it stopped. */
@@ -110,11 +110,7 @@ export class Applier {
   /** That of the entry that was begun, so that it is read once. */
   #read: DecodedCommand | undefined;
 
-  constructor(
-    parts: ReplicatedParts,
-    operations: readonly AnyOperation[] = [],
-    begun?: BegunEntry,
-  ) {
+  constructor(parts: ReplicatedParts, operations: readonly Operation[] = [], begun?: BegunEntry) {
     this.operations = operations;
     this.#parts = parts;
     this.#table = new CommandTable(operations);

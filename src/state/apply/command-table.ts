@@ -2,7 +2,6 @@
 // operation.
 
 import { assert } from "../../base/index.ts";
-import type { WriteTransaction } from "../mvcc/contract.ts";
 import { commandFieldOf, encodeRawCommand, OperationCall, setTaken } from "../../wire/index.ts";
 import type { CommandEnvelope, RawCommand } from "../../wire/index.ts";
 import type { CommandKind } from "./command.ts";
@@ -10,10 +9,9 @@ import { commands } from "./commands.ts";
 import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
 import { checkLevelIsKnown } from "./feature-level.ts";
-import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
+import type { Operation } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
-import { committed } from "./txn.ts";
 
 /** The field of quoratepb.Command that holds the calls of registered operations. */
 const operationField = 30;
@@ -24,7 +22,7 @@ export class CommandTable {
   /** By number. */
   readonly #operations = new Map<number, CommandDefinition<unknown>>();
 
-  constructor(operations: readonly AnyOperation[]) {
+  constructor(operations: readonly Operation[]) {
     for (const definition of Object.values(commands) as CommandDefinition<unknown>[]) {
       this.#definitions[definition.field] = definition;
     }
@@ -56,31 +54,16 @@ export class CommandTable {
   }
 }
 
-/** Makes a registered operation a command like those of the table. */
-function definitionOf(operation: AnyOperation): CommandDefinition<unknown> {
+/** Makes an operation a command like those of the table. Watchers do not get its commits. */
+function definitionOf(operation: Operation): CommandDefinition<unknown> {
   return {
-    ...definitionWithout(operation),
-    ...(operation.isOnData === true ? onData(operation) : onKeys(operation)),
-  };
-}
-
-type Run = Pick<CommandDefinition<unknown>, "isOnData" | "touch" | "execute">;
-
-function onKeys(operation: Operation<unknown, unknown>): Run {
-  const run = (transaction: WriteTransaction, request: unknown): unknown =>
-    operation.execute(transaction, request);
-  return {
-    touch: (dryRun, request) => tryOut(() => operation.execute(dryRun, request)),
-    execute({ store }, request, commits) {
-      const value = committed(store.transact(run, request), commits);
-      return { kind: "operation", revision: store.revision, value };
+    field: operationField,
+    name: operation.name,
+    message: {
+      decode: (body) => operation.request.decode(OperationCall.decode(body).request),
     },
-  };
-}
-
-/** Its commits are not for watchers, who watch etcd's keys. */
-function onData(operation: DataOperation<unknown, unknown>): Run {
-  return {
+    stoppedBy: (alarm, request) => operation.stoppedBy(alarm, request),
+    rights: (caller, request) => operation.rights(caller, request),
     isOnData: true,
     touch: (dryRun, request, part) => tryOut(() => tryOnData(operation, dryRun, request, part)),
     execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, rights }) {
@@ -102,18 +85,6 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
   };
 }
 
-function definitionWithout(operation: AnyOperation): Omit<CommandDefinition<unknown>, keyof Run> {
-  return {
-    field: operationField,
-    name: operation.name,
-    message: {
-      decode: (body) => operation.request.decode(OperationCall.decode(body).request),
-    },
-    stoppedBy: (alarm, request) => operation.stoppedBy(alarm, request),
-    rights: (caller, request) => operation.rights(caller, request),
-  };
-}
-
 /** Whether a command is the call of a registered operation. */
 export function isOperation(data: Uint8Array): boolean {
   return commandFieldOf(data) === operationField;
@@ -126,7 +97,7 @@ export function isDataSettings(data: Uint8Array): boolean {
 
 /** The request of a registered operation, as a command of the kind `operation` carries it. */
 export function encodeOperation<Request>(
-  { number, request: format }: AnyOperation<Request>,
+  { number, request: format }: Operation<Request>,
   request: Request,
 ): Uint8Array {
   return OperationCall.encode({ number, request: format.encode(request) });

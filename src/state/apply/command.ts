@@ -75,13 +75,13 @@ export interface Alarm {
 /** What an operation that was registered from outside of apply returned (operation.ts). */
 export interface OperationResult<Value> {
   readonly kind: "operation";
-  /** The store's revision after the operation. */
+  /** The data store's revision after the operation. */
   readonly revision: Revision;
   readonly value: Value;
   /** Where the operation continues in the next tick of the event loop; undefined at its end. */
   readonly next?: number | undefined;
-  /** On the data store: it was executed so much later than the clock of the store tells. */
-  readonly clockAgeMs?: number | undefined;
+  /** It was executed so much later than the clock of the store tells. */
+  readonly clockAgeMs: number;
 }
 
 /** One round of maintenance of the data store; nothing was done when `clockMs` is 0. */

@@ -16,7 +16,7 @@ import { MissingRecords } from "../mvcc/index.ts";
 import { Abort, TooMuchWork } from "../keyspace/index.ts";
 import type { CommitSink } from "./command.ts";
 import { GuardedTransaction } from "./guarded-transaction.ts";
-import type { DataOperation, DataTransaction, Failure, OperationParts } from "./operation.ts";
+import type { Operation, DataTransaction, Failure, OperationParts } from "./operation.ts";
 
 /** Parts that may fail. Each costs another execution, so with one more everything fails. */
 const failedPartsMax = 8;
@@ -174,7 +174,7 @@ export function transactInParts<Value>(
 
 /** Executes it on a transaction that writes nothing. */
 export function tryOnData(
-  operation: DataOperation<unknown, unknown>,
+  operation: Operation,
   dryRun: DataTransaction,
   request: unknown,
   first = 0,

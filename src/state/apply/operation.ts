@@ -1,14 +1,10 @@
-// Operations: commands that a protocol other than etcd's defines beside its own code. They are
-// registered when the state is opened (`StateOptions`), the same ones on every member. In the log
-// one kind of command carries all of them, each under its number.
+// Operations: the commands on the data store that Redis and Memcached define beside their own code.
+// They are registered when the state is opened (`StateOptions`), the same ones on every member. In
+// the log one kind of command carries all of them, each under its number.
 
 import type { Refusal } from "../auth/index.ts";
-import type { WriteTransaction } from "../mvcc/contract.ts";
 import type { Abort, DataReader, DataWriter } from "../keyspace/index.ts";
 import type { AlarmKind } from "./command.ts";
-
-/** What an operation may do: all but the deletions that pause on their way. */
-export type OperationTransaction = Omit<WriteTransaction, "deleteLeaseKeys" | "deleteRange">;
 
 /** Answers for one caller: undefined for yes, else why not. */
 export interface Rights {
@@ -23,40 +19,6 @@ export interface Rights {
 
 /** What an operation may do on the data store. */
 export type DataTransaction = DataReader & DataWriter;
-
-/**
- * All methods are pure functions of their arguments: every member executes them on the same state
- * and must come to the same.
- */
-interface OperationBase<Request> {
-  /** Its number in the log, 1 or above; never given to another operation. */
-  readonly number: number;
-  /** Names it in metrics and in the log of slow commands. */
-  readonly name: string;
-  readonly request: {
-    encode(request: Request): Uint8Array;
-    /** Throws DecodeError, and nothing else, for bytes that are no such request. */
-    decode(bytes: Uint8Array): Request;
-  };
-  /** Whether it is refused while any member has raised `alarm`. */
-  stoppedBy(alarm: AlarmKind, request: Request): boolean;
-  /** The first permission that the caller lacks; not asked while authentication is off. */
-  rights(caller: Rights, request: Request): Refusal;
-}
-
-/** An operation on etcd's keys. */
-export interface Operation<Request, Value> extends OperationBase<Request> {
-  readonly isOnData?: false;
-  /**
-   * Executes it in an open transaction, in which others may have run before and may run after.
-   * So it makes all its checks before its first write; what it refuses then is part of `Value`.
-   *
-   * Reads may throw MissingRecords: let it pass, the operation is executed again when the records
-   * are loaded. To load them at once, the operation first makes a dry run on a transaction that
-   * writes nothing, and in which keys that are not in memory do not exist.
-   */
-  execute(transaction: OperationTransaction, request: Request): Value;
-}
 
 /** Why a part of an operation, or all of it, is not executed; the same on every member. */
 export type Failure =
@@ -110,12 +72,31 @@ export interface OperationContext {
   readonly rights?: Rights | undefined;
 }
 
-/** An operation on the data store, which etcd's clients do not see. */
-export interface DataOperation<Request, Value> extends OperationBase<Request> {
-  readonly isOnData: true;
+/**
+ * All methods are pure functions of their arguments: every member executes them on the same state
+ * and must come to the same.
+ */
+export interface Operation<Request = unknown, Value = unknown> {
+  /** Its number in the log, 1 or above; never given to another operation. */
+  readonly number: number;
+  /** Names it in metrics and in the log of slow commands. */
+  readonly name: string;
+  readonly request: {
+    encode(request: Request): Uint8Array;
+    /** Throws DecodeError, and nothing else, for bytes that are no such request. */
+    decode(bytes: Uint8Array): Request;
+  };
+  /** Whether it is refused while any member has raised `alarm`. */
+  stoppedBy(alarm: AlarmKind, request: Request): boolean;
+  /** The first permission that the caller lacks; not asked while authentication is off. */
+  rights(caller: Rights, request: Request): Refusal;
   /**
-   * As that of `Operation`. After an unexpected error, the operation is executed again without the
-   * part that has thrown it, or has failed as a whole (data-operation.ts).
+   * Executes it in an open transaction. After an unexpected error it is executed again without the
+   * part that threw, or fails as a whole (data-operation.ts).
+   *
+   * Reads may throw MissingRecords: let it pass, the operation is executed again when the records
+   * are loaded. To load them in one go, it first gets a dry run on a transaction that writes
+   * nothing, and in which keys that are not in memory do not exist.
    */
   execute(
     transaction: DataTransaction,
@@ -126,6 +107,3 @@ export interface DataOperation<Request, Value> extends OperationBase<Request> {
   /** The value when nothing was done, for the parts from `first` on. */
   failed(request: Request, failure: Failure, first: number): Value;
 }
-
-export type AnyOperation<Request = unknown, Value = unknown> =
-  Operation<Request, Value> | DataOperation<Request, Value>;

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import {
-  type DataOperation,
+  type Operation,
   encodeCommand,
   encodeOperation,
   type OperationResult,
@@ -30,10 +30,9 @@ import { createMemoryEngine } from "../../../src/storage/index.ts";
 const term = toTerm(1);
 
 /** Adds each letter of its request to the text under "log", two in each transaction. */
-const write: DataOperation<string, string> = {
+const write: Operation<string, string> = {
   number: 7,
   name: "Letters",
-  isOnData: true,
   request: { encode: utf8, decode: fromUtf8 },
   stoppedBy: () => false,
   rights: () => undefined,

@@ -1,14 +1,15 @@
 // Members of different versions agree on what they may use.
 
 import { expect, it } from "vitest";
-import { doNothing, type SimMember } from "../../sim/member.ts";
+import { type SimMember } from "../../sim/member.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
+import { system } from "../../../src/base/index.ts";
 
 /** Asks `member` for something that needs a feature level; what came of it. */
-async function useOperation(cluster: VirtualCluster, member: SimMember): Promise<string> {
+async function useDataStore(cluster: VirtualCluster, member: SimMember): Promise<string> {
   let outcome = "no answer";
   member.process?.run(() => {
-    member.node?.operations.execute(doNothing, undefined).then(
+    member.node?.dataQuota.changeSettings(system, {}).then(
       (result) => {
         outcome = result.kind;
       },
@@ -28,7 +29,7 @@ it("keeps the level down while a member runs an older version", async () => {
   const cluster = await VirtualCluster.start(3, { olderMembers: 1 });
   const [older] = cluster.world.members as [SimMember];
   for (const member of cluster.world.members) {
-    expect(await useOperation(cluster, member)).toBe("operation");
+    expect(await useDataStore(cluster, member)).toBe("dataSettings");
   }
   expect(levelsOf(cluster)).toEqual([31, 31, 31]);
 
@@ -40,7 +41,7 @@ it("keeps the level down while a member runs an older version", async () => {
   }
   expect(levelsOf(cluster)).toEqual([31, 31, 31]);
   // The virtual network introduces members with their first message: the leader has met them all.
-  expect(await useOperation(cluster, cluster.leader)).toBe("operation");
+  expect(await useDataStore(cluster, cluster.leader)).toBe("dataSettings");
   expect(levelsOf(cluster)).toEqual([32, 32, 32]);
 });
 
@@ -49,21 +50,21 @@ it("uses a level that rose while it was away, though another member is down", as
   const { leader, world } = cluster;
   const [away, down] = world.members.filter((each) => each !== leader) as [SimMember, SimMember];
   world.kill(away, false);
-  expect(await useOperation(cluster, leader)).toBe("operation");
+  expect(await useDataStore(cluster, leader)).toBe("dataSettings");
   world.kill(down, false);
   world.start(away);
   while (away.node === undefined) {
     await cluster.run(1);
   }
   expect(away.featureLevel).toBe(0);
-  expect(await useOperation(cluster, away)).toBe("operation");
+  expect(await useDataStore(cluster, away)).toBe("dataSettings");
 });
 
 it("tells the first release from a state that was received, too", async () => {
   const cluster = await VirtualCluster.start(3, { snapshotCount: 5, catchUpEntries: 0 });
   const { leader, follower, world } = cluster;
   world.kill(follower, false);
-  expect(await useOperation(cluster, leader)).toBe("operation");
+  expect(await useDataStore(cluster, leader)).toBe("dataSettings");
   for (let i = 0; i < 20; i++) {
     cluster.put(leader, `key ${i}`, () => {});
     await cluster.run(100);

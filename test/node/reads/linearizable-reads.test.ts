@@ -7,7 +7,7 @@ import {
   LinearizableReads,
   type LinearizableReadsNode,
 } from "../../../src/node/reads/linearizable-reads.ts";
-import { doNothing, type SimMember } from "../../sim/member.ts";
+import { type SimMember } from "../../sim/member.ts";
 import { ManualLoop } from "../../support/manual-loop.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -30,9 +30,7 @@ it("does so by a lease as the leader of a new cluster, not as a follower", async
 
 it("does not while others vote and leases are off", async () => {
   const cluster = await VirtualCluster.start(3);
-  cluster.leader.process?.run(
-    () => void cluster.leader.node?.operations.execute(doNothing, undefined),
-  );
+  cluster.leader.process?.run(() => void cluster.leader.node?.dataQuota.changeSettings(system, {}));
   await cluster.run(2_000);
   expect(cluster.leader.featureLevel).toBe(newestFeatureLevel);
   expect(answersAtOnce(cluster.leader)).toBe(false);

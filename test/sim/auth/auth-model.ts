@@ -22,7 +22,6 @@ import {
   UserCreation,
 } from "../../../src/wire/index.ts";
 import type { RequestOp } from "../../../src/wire/index.ts";
-import { compareAndAddIn } from "../../state/apply/compare-and-add.ts";
 import { AuthState, grantOf } from "./auth-state.ts";
 import type { AuthParts, AuthUser, Verdict } from "./auth-state.ts";
 import type { Model } from "../model.ts";
@@ -140,11 +139,8 @@ export class AuthModel {
       case "leaseRevoke":
         return this.#state.login(command) ?? judge.lease(LeaseRevokeRequest.decode(body).id);
       case "tokenIssue":
+      case "operation":
         return undefined;
-      case "operation": {
-        const key = compareAndAddIn(body)?.key;
-        return key && judge.put(PutRequest.create({ key, prevKv: true }));
-      }
       default:
         return this.#state.root(command);
     }

@@ -14,8 +14,6 @@ import {
   TokenIssue,
   TxnRequest,
 } from "../../../src/wire/index.ts";
-import { compareAndAdd } from "../../state/apply/compare-and-add.ts";
-import type { CompareAndAddRequest } from "../../state/apply/compare-and-add.ts";
 import { hashOf } from "../auth/auth-callers.ts";
 import type { Identity } from "../auth/auth-callers.ts";
 import { judgeReads } from "../auth/auth-model.ts";
@@ -136,10 +134,6 @@ export class Client {
       return;
     }
     if (this.#identity !== undefined && this.#asksOfRights(member, this.#identity, done)) {
-      return;
-    }
-    if (this.#world.options.operations && this.#rng.below(15) === 0) {
-      this.#compareAndAdd(member, done);
       return;
     }
     const chance = this.#rng.below(115);
@@ -303,24 +297,6 @@ export class Client {
         this.#history.told(result.revision);
       }
     }
-  }
-
-  #compareAndAdd(member: SimMember, done: () => void): void {
-    const operation = this.#begin(member, "operation", undefined);
-    const { encode, decode } = compareAndAdd.request;
-    const format = {
-      encode: (request: CompareAndAddRequest) => withOperation(encode(request), operation.id),
-      decode,
-    };
-    const request = this.#requests.compareAndAdd();
-    const call = (node: QuorateNode): Promise<CommandResult> => {
-      const caller = this.#callerAt(node, member, operation);
-      return node.operations.execute({ ...compareAndAdd, request: format }, request, caller);
-    };
-    this.#call(member, operation, call, (result) => {
-      this.#note(operation, result);
-      done();
-    });
   }
 
   read(

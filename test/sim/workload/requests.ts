@@ -12,7 +12,6 @@ import {
   TxnRequest,
 } from "../../../src/wire/index.ts";
 import type { RequestOp } from "../../../src/wire/index.ts";
-import type { CompareAndAddRequest } from "../../state/apply/compare-and-add.ts";
 import type { SimOptions } from "../options.ts";
 
 export class Requests {
@@ -65,15 +64,6 @@ export class Requests {
       ignoreValue: keeps === 0,
       ignoreLease: keeps === 1,
     });
-  }
-
-  /** On keys of their own among the others, as few of those hold a number. */
-  compareAndAdd(): CompareAndAddRequest {
-    return {
-      key: utf8(`${this.key()}n`),
-      expected: this.#rng.below(2) === 0 ? undefined : this.#rng.below(4),
-      delta: 1 + this.#rng.below(2),
-    };
   }
 
   deleteRange(): DeleteRangeRequest {

@@ -5,7 +5,7 @@ import {
   Alarms,
   Applier,
   type ApplyOutcome,
-  type DataOperation,
+  type Operation,
   type DataTransaction,
   encodeCommand,
   encodeOperation,
@@ -50,14 +50,13 @@ class World {
   readonly #deeds: Deeds;
   #index = 1;
   readonly #applier: Applier;
-  readonly #operation: DataOperation<string, readonly string[]>;
+  readonly #operation: Operation<string, readonly string[]>;
 
   constructor(deeds: Deeds) {
     this.#deeds = deeds;
     this.#operation = {
       number: 7,
       name: "Words",
-      isOnData: true,
       request: { encode: utf8, decode: fromUtf8 },
       stoppedBy: () => false,
       rights: () => undefined,

@@ -14,6 +14,7 @@ import { AuthStore } from "../../../src/state/auth/index.ts";
 import {
   DecodeError,
   emptyBytes,
+  fromUtf8,
   LaterVersionError,
   newestFeatureLevel,
   noLease,
@@ -26,7 +27,6 @@ import {
 import type { Caller } from "../../../src/base/index.ts";
 import { Lessor } from "../../../src/state/lease/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/index.ts";
 import {
   AlarmRequestAlarmAction,
   AlarmType,
@@ -34,13 +34,35 @@ import {
   OperationCall,
   PermissionType,
 } from "../../../src/wire/index.ts";
-import { compareAndAdd } from "./compare-and-add.ts";
-import type { CompareAndAddRequest } from "./compare-and-add.ts";
 import { ModelStore } from "./model-store.ts";
 import { emptyDataStore } from "../mvcc/data-store.ts";
 
 const key = utf8("counter");
-const addTwo: CompareAndAddRequest = { key, expected: undefined, delta: 2 };
+
+/** Adds its request, a digit, to the number under `key`. */
+const add: Operation<number, number> = {
+  number: 7,
+  name: "Add",
+  request: {
+    encode: (delta) => utf8(String(delta)),
+    decode(bytes) {
+      if (bytes.length !== 1) {
+        throw new DecodeError("no digit");
+      }
+      return Number(fromUtf8(bytes));
+    },
+  },
+  stoppedBy: () => true,
+  rights: (caller) => caller.write(key, emptyBytes) ?? caller.read(key, emptyBytes),
+  execute(transaction, delta) {
+    const sum = Number(fromUtf8(transaction.value(key) ?? emptyBytes)) + delta;
+    if (delta > 0) {
+      transaction.put(key, utf8(String(sum)), noLease);
+    }
+    return sum;
+  },
+  failed: () => Number.NaN,
+};
 
 class World {
   readonly store = new ModelStore();
@@ -50,9 +72,10 @@ class World {
   readonly applier: Applier;
   #index = 1;
 
-  constructor(operations: readonly Operation<unknown, unknown>[] = [compareAndAdd]) {
+  constructor(operations: readonly Operation[] = [add]) {
     const membership = Membership.bootstrap(toClusterId(1n), []);
     const { store, alarms, auth, features } = this;
+    features.raise(newestFeatureLevel);
     const parts = {
       store,
       data: emptyDataStore(),
@@ -74,34 +97,25 @@ class World {
   }
 }
 
-function command(request: CompareAndAddRequest, caller: Caller = system): Uint8Array {
-  const body = encodeOperation(compareAndAdd, request);
+function command(request: number, caller: Caller = system): Uint8Array {
+  const body = encodeOperation(add, request);
   return encodeCommand("operation", body, { origin: 1n, sequence: 1, ...caller });
 }
 
-test("one is executed in a transaction and returns its own value", () => {
+test("one is executed on the data store and returns its own value", () => {
   const world = new World();
-  expect(world.apply(command(addTwo))).toEqual({
-    kind: "operation",
-    revision: 2,
-    value: { kind: "added", value: 2 },
-  });
-  expect(world.apply(command({ ...addTwo, expected: 2 }))).toMatchObject({
-    revision: 3,
-    value: { kind: "added", value: 4 },
-  });
+  expect(world.apply(command(2))).toMatchObject({ kind: "operation", revision: 2, value: 2 });
+  expect(world.apply(command(3))).toMatchObject({ revision: 3, value: 5 });
   // What changes nothing takes no revision.
-  expect(world.apply(command({ ...addTwo, expected: 2 }))).toMatchObject({
-    revision: 3,
-    value: { kind: "different", value: 4 },
-  });
+  expect(world.apply(command(0))).toMatchObject({ revision: 3, value: 5 });
+  expect(world.store.revision).toBe(1);
 });
 
 test("an unknown number stops the member, and is refused where another member forwards it", () => {
   const world = new World([]);
-  expect(world.applier.faultOf(command(addTwo))).toBeInstanceOf(DecodeError);
-  expect(() => world.apply(command(addTwo))).toThrow(LaterVersionError);
-  expect(() => world.apply(command(addTwo))).toThrow("unknown operation 7");
+  expect(world.applier.faultOf(command(2))).toBeInstanceOf(DecodeError);
+  expect(() => world.apply(command(2))).toThrow(LaterVersionError);
+  expect(() => world.apply(command(2))).toThrow("unknown operation 7");
 });
 
 test("so does a feature level of a later version", () => {
@@ -114,19 +128,19 @@ test("so does a feature level of a later version", () => {
 
 test("the request is read before a forwarded command enters the log", () => {
   const { applier } = new World();
-  const wrong = OperationCall.encode({ number: compareAndAdd.number, request: utf8("nonsense") });
+  const wrong = OperationCall.encode({ number: add.number, request: utf8("nonsense") });
   const data = encodeCommand("operation", wrong, { origin: 1n, sequence: 1, ...system });
   expect(applier.faultOf(data)).toBeInstanceOf(DecodeError);
-  expect(applier.faultOf(command(addTwo))).toBeUndefined();
+  expect(applier.faultOf(command(2))).toBeUndefined();
 });
 
 test("alarms stop it as it says", () => {
   const world = new World();
   const alarm = AlarmType.NOSPACE;
   world.alarms.change({ action: AlarmRequestAlarmAction.ACTIVATE, memberId: 1n, alarm });
-  expect(world.apply(command(addTwo))).toEqual({ kind: "error", code: "noSpace" });
+  expect(world.apply(command(2))).toEqual({ kind: "error", code: "noSpace" });
   world.alarms.change({ action: AlarmRequestAlarmAction.DEACTIVATE, memberId: 1n, alarm });
-  expect(world.apply(command(addTwo)).kind).toBe("operation");
+  expect(world.apply(command(2)).kind).toBe("operation");
 });
 
 test("the caller needs the rights that it names", () => {
@@ -143,63 +157,28 @@ test("the caller needs the rights that it names", () => {
   grant(PermissionType.WRITE);
   auth.enable();
   const asAnn = (): CommandResult =>
-    world.apply(command(addTwo, { user: "ann", authRevision: auth.revision }));
+    world.apply(command(2, { user: "ann", authRevision: auth.revision }));
   expect(asAnn()).toEqual({ kind: "error", code: "permissionDenied" });
   grant(PermissionType.READWRITE);
   expect(asAnn().kind).toBe("operation");
 });
 
-test("a trial run names all records that it will miss in one go", () => {
-  const keys = ["a", "b", "c"].map(utf8);
-  const addToAll: Operation<unknown, number> = {
-    ...(compareAndAdd as Operation<unknown, unknown>),
-    request: { encode: () => emptyBytes, decode: () => undefined },
-    execute(transaction) {
-      // Reads one after the other, each of which would miss its record alone.
-      const found = keys.filter((each) => transaction.meta(each) !== undefined);
-      found.forEach((each) => transaction.delete(each, false));
-      transaction.put(utf8("d"), emptyBytes, noLease);
-      return found.length;
-    },
-  };
-  const world = new World([addToAll]);
-  const body = encodeOperation(addToAll, undefined);
-  const data = encodeCommand("operation", body, { origin: 1n, sequence: 1, ...system });
-  const cold = [...keys, utf8("d")];
-  world.store.transact((transaction) => {
-    keys.forEach((each) => transaction.put(each, emptyBytes, noLease));
-  });
-  cold.forEach((each) => world.store.cool(each));
-  expect(world.applier.missing(data).keys).toEqual(cold);
-  let missing: MissingRecords | undefined;
-  try {
-    world.apply(data);
-  } catch (error) {
-    missing = error as MissingRecords;
-  }
-  expect(missing).toBeInstanceOf(MissingRecords);
-  world.store.load((missing?.keys ?? []).map((each) => ({ key: each })));
-  expect(world.apply(data)).toMatchObject({ kind: "operation", revision: 3, value: 3 });
-});
-
-test("a trial run ends where an operation waits to see its own writes", () => {
-  const untilGone: Operation<unknown, void> = {
-    ...(compareAndAdd as Operation<unknown, unknown>),
-    request: { encode: () => emptyBytes, decode: () => undefined },
-    execute(transaction) {
-      while (transaction.meta(key) !== undefined) {
+test("a dry run ends where an operation waits to see its own writes", () => {
+  const untilGone: Operation<number, number> = {
+    ...add,
+    execute(transaction, delta, ...others) {
+      while (transaction.value(key) !== undefined) {
         transaction.delete(key, false);
       }
+      return add.execute(transaction, delta, ...others);
     },
   };
   const world = new World([untilGone]);
-  world.store.transact((transaction) => transaction.put(key, emptyBytes, noLease));
-  const body = encodeOperation(untilGone, undefined);
-  const data = encodeCommand("operation", body, { origin: 1n, sequence: 1, ...system });
-  expect(world.applier.missing(data).keys).toEqual([]);
-  expect(world.apply(data)).toMatchObject({ kind: "operation", revision: 3 });
+  world.apply(command(2));
+  expect(world.applier.missing(command(3)).keys).toEqual([]);
+  expect(world.apply(command(3))).toMatchObject({ revision: 3, value: 3 });
 });
 
 test("a number is given once", () => {
-  expect(() => new World([compareAndAdd, compareAndAdd])).toThrow("operation 7 is taken");
+  expect(() => new World([add, add])).toThrow("operation 7 is taken");
 });

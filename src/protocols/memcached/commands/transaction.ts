@@ -5,7 +5,7 @@
 // know by a new feature level: each member executes the commands by itself.
 
 import { DecodeError } from "../../../base/index.ts";
-import type { DataOperation } from "../../../node/handle.ts";
+import type { Operation } from "../../../node/handle.ts";
 import { KeySpace } from "../../../state/keyspace/index.ts";
 import { MemcachedCommandAction, MemcachedTransaction } from "../../../wire/index.ts";
 import { internalError } from "../refusals.ts";
@@ -15,10 +15,9 @@ import type { Answer } from "./result.ts";
 
 const actionMax = Math.max(...Object.values(MemcachedCommandAction));
 
-export const memcachedTransaction: DataOperation<MemcachedTransaction, readonly Answer[]> = {
+export const memcachedTransaction: Operation<MemcachedTransaction, readonly Answer[]> = {
   number: 2,
   name: "Memcached",
-  isOnData: true,
   request: { encode: (request) => MemcachedTransaction.encode(request), decode },
   stoppedBy: (alarm) => alarm === "corrupt",
   rights(caller, { commands }) {

@@ -5,7 +5,7 @@
 // know by a new feature level: each member executes the commands by itself.
 
 import { DecodeError, release03Level } from "../../../base/index.ts";
-import type { DataOperation } from "../../../node/handle.ts";
+import type { Operation } from "../../../node/handle.ts";
 import { Abort, databasesMax, KeySpace, TooMuchWork } from "../../../state/keyspace/index.ts";
 import { RedisTransaction, sharedWriter } from "../../../wire/index.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -96,10 +96,9 @@ const zero = (): number => 0;
 /** Every member must have the same engine for scripts. */
 export const redisTransactionWith = (
   engine: ScriptEngine,
-): DataOperation<RedisTransaction, RedisOutcome> => ({
+): Operation<RedisTransaction, RedisOutcome> => ({
   number: 1,
   name: "Redis",
-  isOnData: true,
   request: { encode, decode },
   stoppedBy: (alarm) => alarm === "corrupt",
   rights(caller, request) {
