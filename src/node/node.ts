@@ -282,7 +282,7 @@ export class QuorateNode implements NodeHandle {
       [forwardedCall.time]: () => this.#expiry.maintainer.exchange.answer(),
       [forwardedCall.protocolNotification]: (body, call) => this.peers.answer(call, body),
       [forwardedCall.protocolRequest]: (body, call) => this.peers.answer(call, body),
-      [forwardedCall.appliedIndex]: (body) => this.#disk.answer(body),
+      [forwardedCall.appliedIndex]: () => this.#disk.answer(),
     };
   }
 

@@ -1,6 +1,6 @@
 // Proposals and reads that a member forwards to the leader, collected until the next `Ready`. They
 // can be lost without notice. While leadership is being transferred, proposals from other members
-// are held here too: the transfer may fail, and members of the first release do not repeat them.
+// are held here too: the transfer may fail, and release 0.2 does not repeat them at level 0.
 // After one election timeout without a leader they are dropped.
 
 import type { MemberId, Rng, Term } from "../base/index.ts";

@@ -214,7 +214,7 @@ function dataDirOf({ dataDir, memory = false }: NodeOptions): string {
   if (memory === (dataDir !== undefined) || isDenied) {
     throw new ConfigError("startNode needs one of dataDir and memory: true, and not both");
   }
-  // Programs written for the first release may mean it.
+  // Programs written for release 0.1 may mean it.
   if (dataDir === null) {
     process.emitWarning("with dataDir: null nothing is stored; if that is meant, use memory: true");
   }

@@ -59,7 +59,7 @@ import { createSeparateLog, holdSeparateLog } from "./separate-log.ts";
 import type { HeldLog } from "./separate-log.ts";
 import { fillFromSnapshot } from "./snapshot-stream.ts";
 import {
-  dataFormatAt,
+  currentFormat,
   pointerName,
   readPointer,
   stateName,
@@ -191,7 +191,7 @@ async function makeFirstState(
     });
     await engine.write([], { sync: true });
     await syncTree(statePath);
-    const pointer = { format: 1, state: firstState, installed: undefined } as const;
+    const pointer = { format: currentFormat, state: firstState, installed: undefined } as const;
     await writePointer(path, { ...pointer, isFounding: true });
     await makeLog(path, contents, options);
     await writePointer(path, { ...pointer, isFounding: false });
@@ -261,14 +261,15 @@ export async function openDataDirectory(
     throw new StorageError(`${path} holds no data of a member`);
   }
   const crashCheck = await CrashCheck.prepare(path);
-  const { engine, pointer } = await openCurrentState(path);
+  const { engine, pointer: found } = await openCurrentState(path);
+  const pointer = { ...found, format: currentFormat, isFounding: false } as const;
   try {
     await writeFileAtomically(
       join(path, holderName),
       utf8(`process ${process.pid} on ${hostname()}`),
     );
-    if (pointer.isFounding) {
-      await writePointer(path, { ...pointer, isFounding: false });
+    if (found.isFounding || found.format !== currentFormat) {
+      await writePointer(path, pointer);
     }
     await removeLeftovers(path, pointer);
     const held = await holdSeparateLog(join(path, walName), options.walDirectory);
@@ -426,13 +427,6 @@ class OpenDataDirectory implements DataDirectory {
 
   freeBytes(directory: "data" | "wal"): Promise<number | undefined> {
     return freeBytesAt(directory === "wal" ? join(this.#path, walName) : this.#path);
-  }
-
-  async raiseFormat(featureLevel: number): Promise<void> {
-    const format = dataFormatAt(featureLevel);
-    if (this.#pointer.format < format) {
-      await this.#point({ ...this.#pointer, format });
-    }
   }
 
   async close(): Promise<void> {

@@ -37,8 +37,6 @@ export interface DataDirectory {
   receive(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<ReceivedState>;
   /** An empty file to be written and read, until it is closed. Absent where there are no files. */
   createScratchFile?(): Promise<ScratchFile>;
-  /** Resolves when the format is that of the feature level, at least. Absent without files. */
-  raiseFormat?(featureLevel: number): Promise<void>;
   /**
    * Rejects with CorruptionError when the last process died and has left a damaged table, which is
    * looked for in the background.

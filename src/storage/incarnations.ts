@@ -55,7 +55,7 @@ export interface IncarnationRecord {
 
 /** What is stored, and how it is replaced; a write has ended before the next one begins. */
 export interface IncarnationStore {
-  /** Undefined in a directory that was last used by the first release. */
+  /** Undefined in a directory that was last used by release 0.1. */
   readonly record: IncarnationRecord | undefined;
   write(record: IncarnationRecord): Promise<void>;
   /** The start that the log was last opened for; undefined likewise. */

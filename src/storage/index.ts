@@ -69,7 +69,7 @@ export { createWal, openWal } from "./wal/open-wal.ts";
 export type { WalBeginning, WalOptions } from "./wal/open-wal.ts";
 export { fillFromSnapshot, streamSnapshot } from "./snapshot-stream.ts";
 export type { SnapshotHeader } from "./snapshot-stream.ts";
-export { dataFormatAt } from "./state-pointer.ts";
+export { currentFormat } from "./state-pointer.ts";
 export type { Shadow } from "./engine/shadow.ts";
 export { WalArchive } from "./wal/wal-archive.ts";
 export {

@@ -4,9 +4,8 @@
 //
 // It is read before anything else in the directory. A version refuses the formats that it does not
 // know:
-//   1  what the first release reads
-//   2  the same with a feature level above 0 (src/base/feature-levels.ts). The first release would
-//      not notice the level; every later version checks it.
+//   1  release 0.1, and 0.2 at feature level 0
+//   2  the same at a higher level, which release 0.1 would not notice
 //   3  the log may have segments of version 2, in reused files (wal/wal-codec.ts)
 //   4  a record of the log may hold several entries (wal/wal-records.ts)
 // A change of any format in the directory (log, records of the engine) that earlier versions cannot
@@ -14,14 +13,15 @@
 // docs/operations/upgrades.md.
 
 import { join } from "node:path";
-import { LaterVersionError, release02Level } from "../base/index.ts";
+import { LaterVersionError } from "../base/index.ts";
 import type { ConfState, LogIndex, MemberId, SnapshotMeta, Term } from "../base/index.ts";
 import { readCheckedJson, writeCheckedJson } from "./checked-json.ts";
 
 export const pointerName = "CURRENT";
 const formats = [1, 2, 3, 4] as const;
 type DataFormat = (typeof formats)[number];
-const joinedEntriesFormat = 4;
+/** A directory gets it when it is made or opened. Release 0.2 reads it too. */
+export const currentFormat = 4;
 const stateNamePattern = /^state-([1-9][0-9]{0,14})$/;
 
 export interface StatePointer {
@@ -32,14 +32,6 @@ export interface StatePointer {
   readonly installed: SnapshotMeta | undefined;
   /** Set while the directory is being made: what is there without a log may be cleared away. */
   readonly isFounding: boolean;
-}
-
-/** The format of a directory whose state has reached a feature level. */
-export function dataFormatAt(featureLevel: number): DataFormat {
-  if (featureLevel >= release02Level) {
-    return joinedEntriesFormat;
-  }
-  return featureLevel > 0 ? 2 : 1;
 }
 
 export function stateName(state: number): string {

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { crc32 } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import { CorruptionError, DecodeError, fromUtf8, utf8 } from "../../src/base/index.ts";
+import { readPointer, writePointer } from "../../src/storage/state-pointer.ts";
+import { CorruptionError, DecodeError, fromUtf8, must, utf8 } from "../../src/base/index.ts";
 import type { ClusterId, MemberId } from "../../src/base/index.ts";
 import type { DataDirectory, Engine, EngineReader } from "../../src/storage/index.ts";
 import {
@@ -198,32 +199,21 @@ describe("a data directory", () => {
     await expect(createDataDirectory(path, beginning, options)).rejects.toThrow("wal/ is missing");
   });
 
-  test("keeps a raised format, and one of an unknown format is refused", async () => {
+  test("gets the current format when it is opened, and one of an unknown format is refused", async () => {
     const path = await newDirectory();
     const current = join(path, "CURRENT");
+    const pointer = must(await readPointer(path));
+    await writePointer(path, { ...pointer, format: 1 });
     const directory = await openDataDirectory(path, identity, options);
-    expect(fromUtf8(await readFile(current))).toContain('"format":1,');
-    await directory.raiseFormat?.(1);
     const { chunks } = await sentState(50, 10);
     await (await directory.receive(meta(50, 4), asStream(chunks))).install();
     await directory.close();
     await (await openDataDirectory(path, identity, options)).close();
     const [line = ""] = fromUtf8(await readFile(current)).split("\n");
-    expect(line).toContain('"format":2,"state":2,');
-    const later = line.replace('"format":2', '"format":5');
+    expect(line).toContain('"format":4,"state":2,');
+    const later = line.replace('"format":4', '"format":5');
     await writeFile(current, `${later}\n${crc32(later).toString(16).padStart(8, "0")}\n`);
     await expect(openDataDirectory(path, identity, options)).rejects.toThrow("data format 5");
-  });
-
-  test.for([
-    [1, 2],
-    [31, 4],
-  ] as const)("at level %i has format %i", async ([level, format]) => {
-    const path = await newDirectory();
-    const directory = await openDataDirectory(path, identity, options);
-    await directory.raiseFormat?.(level);
-    expect(fromUtf8(await readFile(join(path, "CURRENT")))).toContain(`"format":${format},`);
-    await directory.close();
   });
 
   test("a damaged pointer is refused", async () => {

@@ -39,7 +39,7 @@ export class Stores {
 
   /**
    * What both have to write, at one point of the log. A data store that was never used leaves no
-   * trace, so the first release can go on with the directory.
+   * trace.
    */
   checkpoint(): readonly BatchOperation[] {
     this.#hasData = this.#isDataUsed;

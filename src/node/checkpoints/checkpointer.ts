@@ -17,8 +17,6 @@ export interface CheckpointSource {
   /** The whole point: operations of every part and the applied index they stand for. */
   take(): { readonly operations: readonly BatchOperation[]; readonly meta: SnapshotMeta };
   done(): void;
-  /** Resolves when versions that do not know all of that refuse the data; undefined if all do. */
-  guard(): Promise<void> | undefined;
   /** Resolves when no command is applied in part; undefined when none is. */
   paused(): Promise<void> | undefined;
   pendingBytes(): number;
@@ -280,7 +278,6 @@ export class Checkpointer {
     const startedMs = this.#clock.monotonicMs();
     const { operations, meta } = this.#source.take();
     this.#pendingWrite = meta;
-    await this.#source.guard();
     await this.#engine.write(operations, { sync });
     this.#pendingWrite = undefined;
     while (this.#source.paused() !== undefined) {

@@ -2,7 +2,6 @@
 
 import type { LogIndex } from "../../base/index.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { NodeDisk } from "../devices.ts";
 import type { Environment } from "../environment.ts";
 import type { RaftDriver } from "../loop/raft-driver.ts";
 import { Checkpointer } from "./checkpointer.ts";
@@ -25,7 +24,6 @@ export function makeCheckpointer(parts: CheckpointerParts, afterWrite: () => voi
   const source = {
     take: () => machine.takeCheckpoint(),
     done: () => machine.state.stores.checkpointDone(),
-    guard: () => guardFormat(disk, machine.state.features.value),
     paused: () => machine.paused,
     pendingBytes: () => machine.pendingBytes,
     applied: () => machine.applied,
@@ -42,9 +40,4 @@ export function makeCheckpointer(parts: CheckpointerParts, afterWrite: () => voi
     },
     onFatal: lifecycle.fail,
   });
-}
-
-/** Resolves when versions that would misread the data of this feature level refuse to open it. */
-export function guardFormat(disk: NodeDisk, level: number): Promise<void> | undefined {
-  return level > 0 ? disk.raiseFormat?.(level) : undefined;
 }

@@ -56,11 +56,11 @@ export class ApplyLag {
     if (!this.#asked.has(id)) {
       this.#asked.add(id);
       void this.#ask(id)
-        .then(({ applied, slowestMs = 0 }) => {
+        .then(({ applied, slowestMs }) => {
           const since = this.#leads.get(id) ?? { applied, tick: this.#tick };
           this.#leads.set(id, { ...since, slowestMs });
         })
-        // It is down, or of a version that does not know the question.
+        // It is down.
         .catch(() => undefined)
         .finally(() => this.#asked.delete(id));
     }

@@ -80,9 +80,9 @@ export class DiskMonitor {
   }
 
   /** To a leader that waits for its own disk. */
-  answer(body: Uint8Array): Uint8Array {
+  answer(): Uint8Array {
     const { applied } = this.#parts.machine;
-    return encodeProgress({ applied, slowestMs: body.length === 0 ? undefined : this.#slowestMs });
+    return encodeProgress({ applied, slowestMs: this.#slowestMs });
   }
 
   tick(): void {

@@ -2,11 +2,8 @@
 
 import { type Entry, release02Level } from "../../base/index.ts";
 import { checkLogTail } from "../../state/apply/index.ts";
-import { inspectDirectory, readPointer } from "../../storage/index.ts";
+import { currentFormat, inspectDirectory, readPointer } from "../../storage/index.ts";
 import { type OpenedState, openState, type StateOptions } from "../apply/replicated-state.ts";
-
-/** Release 0.2 gave it to the directories between level 0 and its own. */
-const intermediateFormat = 2;
 
 /** Throws UnmigratedLogError. */
 export function refuseUnmigratedLog({ state, applied }: OpenedState, log: readonly Entry[]): void {
@@ -23,7 +20,9 @@ export async function refuseUnmigratedDirectory(
   path: string,
   options: StateOptions,
 ): Promise<void> {
-  if ((await readPointer(path))?.format !== intermediateFormat) {
+  // Release 0.2 wrote earlier formats below its own level. So this happens at most once.
+  const { format = currentFormat } = (await readPointer(path)) ?? {};
+  if (format === currentFormat) {
     return;
   }
   // Damage is for the start itself to report.

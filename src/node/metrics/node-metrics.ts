@@ -301,7 +301,7 @@ function registerAgreements(
 ): AgreementMetrics {
   const level = registry.gauge(
     "quorate_feature_level",
-    "What the members have agreed to use beyond the first release.",
+    "The feature level that the members have agreed on.",
   );
   const lease = registry.gauge(
     "quorate_read_lease",

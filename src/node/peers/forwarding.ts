@@ -22,31 +22,28 @@ export const forwardedCall = {
 
 export interface ApplyProgress {
   readonly applied: LogIndex;
-  /** Its longest recent checkpoint or read. Earlier versions neither tell nor accept it. */
-  readonly slowestMs: number | undefined;
+  /** Its longest recent checkpoint or read. */
+  readonly slowestMs: number;
 }
 
-/** The body of `appliedIndex` that asks for `slowestMs` too. Earlier versions ignore it. */
+/** The body of `appliedIndex`. Without it, release 0.2 leaves `slowestMs` out. */
 export const withSlowest: Uint8Array = Uint8Array.of(1);
 
 export function encodeProgress({ applied, slowestMs }: ApplyProgress): Uint8Array {
-  const bytes = new Uint8Array(slowestMs === undefined ? 8 : 12);
+  const bytes = new Uint8Array(12);
   const view = new DataView(bytes.buffer);
   view.setBigUint64(0, BigInt(applied));
-  if (slowestMs !== undefined) {
-    view.setUint32(8, Math.min(slowestMs, 0xffff_ffff));
-  }
+  view.setUint32(8, Math.min(slowestMs, 0xffff_ffff));
   return bytes;
 }
 
 export function decodeProgress(bytes: Uint8Array): ApplyProgress {
   const { length } = bytes;
   const view = new DataView(bytes.buffer, bytes.byteOffset, length);
-  if ((length !== 8 && length !== 12) || view.getBigUint64(0) > Number.MAX_SAFE_INTEGER) {
-    throw new DecodeError("a member's progress has 8 or 12 bytes, and an index below 2^53");
+  if (length !== 12 || view.getBigUint64(0) > Number.MAX_SAFE_INTEGER) {
+    throw new DecodeError("a member's progress has 12 bytes, and an index below 2^53");
   }
-  const slowestMs = length === 8 ? undefined : view.getUint32(8);
-  return { applied: Number(view.getBigUint64(0)) as LogIndex, slowestMs };
+  return { applied: Number(view.getBigUint64(0)) as LogIndex, slowestMs: view.getUint32(8) };
 }
 
 export function encodeLeaseCall(id: LeaseId, wantKeys: boolean): Uint8Array {

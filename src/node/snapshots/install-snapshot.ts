@@ -2,7 +2,6 @@
 
 import type { SnapshotMeta } from "../../base/index.ts";
 import { openState } from "../apply/replicated-state.ts";
-import { guardFormat } from "../checkpoints/make-checkpointer.ts";
 import type { Parts } from "../parts.ts";
 
 type InstallParts = Parts<
@@ -39,7 +38,6 @@ export async function installSnapshot(
   const engine = await received.install();
   const { operations } = machine.state.applier;
   const { state, applied } = await openState(engine, { ...config, rng, operations });
-  await guardFormat(parts.disk, state.features.value);
   // Nothing awaits until all parts have switched to the new state.
   const { hub } = machine.state;
   state.hub.onCatchUp(hooks.onWatchesBehind);

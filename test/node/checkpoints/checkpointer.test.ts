@@ -42,7 +42,6 @@ class Member {
         return { operations: [], meta: { index: this.applied } as SnapshotMeta };
       },
       done: () => {},
-      guard: () => undefined,
       paused: () => this.pause?.promise,
       pendingBytes: () => (this.applied - this.#taken) * 2 * 1024 * 1024,
       applied: () => this.applied as LogIndex,

@@ -1,8 +1,7 @@
 // Disks that are slow or hang without failing: memory stays bounded, and a healthy member leads.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { emptyBytes, must, toLeaseId, utf8 } from "../../../src/base/index.ts";
-import { DiskMonitor } from "../../../src/node/disk/disk-monitor.ts";
+import { must, toLeaseId, utf8 } from "../../../src/base/index.ts";
 import { LaggingMembers } from "../../../src/node/snapshots/lagging-members.ts";
 import { SnapshotExchange } from "../../../src/node/snapshots/snapshot-exchange.ts";
 import { PeerError } from "../../../src/peer/index.ts";
@@ -166,20 +165,6 @@ describe("a leader hands over", () => {
     await put(cluster, follower, 20, large);
     await cluster.run(hungMs > 0 ? 10_000 : 5_000);
     expect(cluster.leader.id).not.toBe(leader.id);
-  });
-
-  test("to a member of an earlier version, which tells only what it has applied", async () => {
-    const cluster = await VirtualCluster.start(3);
-    const { leader, follower } = cluster;
-    const { answer } = DiskMonitor.prototype;
-    const asked = vi.spyOn(DiskMonitor.prototype, "answer");
-    asked.mockImplementation(function (this: DiskMonitor) {
-      return answer.call(this, emptyBytes);
-    });
-    hangCheckpoints(leader);
-    await put(cluster, follower, 50, large);
-    expect(cluster.leader.id).not.toBe(leader.id);
-    expect(asked.mock.results[0]?.value).toHaveLength(8);
   });
 
   test("when a command waits for a read that hangs", async () => {

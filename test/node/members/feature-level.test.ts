@@ -59,19 +59,3 @@ it("uses a level that rose while it was away, though another member is down", as
   expect(away.featureLevel).toBe(0);
   expect(await useDataStore(cluster, away)).toBe("dataSettings");
 });
-
-it("tells the first release from a state that was received, too", async () => {
-  const cluster = await VirtualCluster.start(3, { snapshotCount: 5, catchUpEntries: 0 });
-  const { leader, follower, world } = cluster;
-  world.kill(follower, false);
-  expect(await useDataStore(cluster, leader)).toBe("dataSettings");
-  for (let i = 0; i < 20; i++) {
-    cluster.put(leader, `key ${i}`, () => {});
-    await cluster.run(100);
-  }
-  expect(follower.disk.format).toBe(1);
-  world.start(follower);
-  await cluster.run(5_000);
-  expect(follower.disk.statesInstalled).toBe(1);
-  expect(follower.disk.format).toBe(4);
-});

@@ -146,7 +146,7 @@ export class Ledger {
     }
     const message = decodeMessage(bytes);
     this.#checkMessage(sender, message);
-    // A connection does not double what it carries. Commands of the first release rely on it.
+    // A connection does not double what it carries. Commands without a last term rely on it.
     return (
       message.kind !== "proposeForward" ||
       message.proposals.every((proposal) => proposalNumberOf(proposal) !== undefined)

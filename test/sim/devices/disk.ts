@@ -4,7 +4,7 @@
 import { CorruptionError, assert } from "../../../src/base/index.ts";
 import type { Entry, HardState, MemberId, Rng, SnapshotMeta } from "../../../src/base/index.ts";
 import type { NodeDisk } from "../../../src/node/index.ts";
-import { Incarnations, dataFormatAt, fillFromSnapshot } from "../../../src/storage/index.ts";
+import { Incarnations, fillFromSnapshot } from "../../../src/storage/index.ts";
 import type {
   BatchOperation,
   Engine,
@@ -55,8 +55,6 @@ export class VirtualDisk {
   cachedWritesLost = 0;
   installsFinished = 0;
   statesInstalled = 0;
-  /** Of the data; see storage/state-pointer.ts. */
-  format = 1;
   /** Received states that are whole, and neither installed nor let go. */
   statesWaiting = 0;
   /** Hears of each received state that is whole. What it returns is called if that is installed. */
@@ -83,7 +81,6 @@ export class VirtualDisk {
     copy.#logStart = other.#logStart;
     copy.#state = this.#state.copy();
     copy.#installed = this.#installed;
-    copy.format = this.format;
     copy.#incarnations = this.#incarnations;
     return copy;
   }
@@ -308,11 +305,6 @@ class OpenVirtualDisk implements NodeDisk {
       },
       discard: () => Promise.resolve(use()),
     };
-  }
-
-  raiseFormat(featureLevel: number): Promise<void> {
-    this.#disk.format = Math.max(this.#disk.format, dataFormatAt(featureLevel));
-    return Promise.resolve();
   }
 
   async close(): Promise<void> {
