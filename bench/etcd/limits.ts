@@ -196,8 +196,8 @@ async function echo(request: string): Promise<number> {
   });
   const handle = (bytes: Uint8Array): Uint8Array => (bytes.length === 0 ? emptyBytes : bytes);
   grpc.register({ name: "bench.Echo", methods: { Echo: { kind: "unary", handle } } });
-  const doors = [grpc, new Http1Door(createServer())];
-  const port = new ClientPort({ ...clientPortLimits, doors });
+  const frontEnds = [grpc, new Http1Door(createServer())];
+  const port = new ClientPort({ ...clientPortLimits, frontEnds });
   const address: AddressInfo = await port.listen({
     host: "127.0.0.1",
     port: 0,

@@ -14,7 +14,7 @@ import {
   filesLeftFree,
   type ListenAddress,
   openFilesMax,
-  type ProtocolDoor,
+  type FrontEnd,
 } from "../net/listener/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
@@ -25,8 +25,8 @@ export interface ClientPortParts {
   readonly grpcOptions: GrpcServerOptions;
   readonly http: HttpDoor;
   /** Undefined when no address serves Redis clients. */
-  readonly redis: ProtocolDoor | undefined;
-  readonly memcached: ProtocolDoor | undefined;
+  readonly redis: FrontEnd | undefined;
+  readonly memcached: FrontEnd | undefined;
   readonly tls: ClientTls | undefined;
   readonly buffered: BufferedTotal;
   readonly logger: Logger;
@@ -36,7 +36,7 @@ interface Entry {
   readonly port: ClientPort;
   readonly urls: readonly ServerUrl[];
   /** The one protocol of these addresses. */
-  readonly only?: ProtocolDoor | undefined;
+  readonly only?: FrontEnd | undefined;
 }
 
 export class ClientPorts {
@@ -49,14 +49,14 @@ export class ClientPorts {
     const bounds = { ...clientPortLimits, connectionsMax, connectionsPerAddressMax };
     const entry = (
       urls: readonly ServerUrl[],
-      doors: readonly ProtocolDoor[],
-      only?: ProtocolDoor,
+      frontEnds: readonly FrontEnd[],
+      only?: FrontEnd,
     ): Entry => ({
-      port: new ClientPort({ ...bounds, doors, tls, buffered, logger }),
+      port: new ClientPort({ ...bounds, frontEnds, tls, buffered, logger }),
       urls,
       only,
     });
-    const httpDoors = (entrance: HttpEntrance): ProtocolDoor[] => [
+    const httpDoors = (entrance: HttpEntrance): FrontEnd[] => [
       createGrpcServer("direct", { ...grpcOptions, onHttpRequest: entrance.handle }),
       new Http1Door(entrance.server),
     ];

@@ -6,8 +6,8 @@ import type { QuorateNode } from "../node/index.ts";
 import {
   type BufferedTotal,
   type LargeReplies,
-  type ProtocolDoor,
-  waitingDoor,
+  type FrontEnd,
+  deferredFrontEnd,
 } from "../net/listener/index.ts";
 import { createExecutor, RedisDoor } from "../protocols/redis/index.ts";
 import type { Requests } from "../admission/index.ts";
@@ -27,8 +27,8 @@ export interface DataDoorParts {
 
 /** A door is undefined when no address serves its clients. */
 export interface DataDoors {
-  readonly redis: ProtocolDoor | undefined;
-  readonly memcached: ProtocolDoor | undefined;
+  readonly redis: FrontEnd | undefined;
+  readonly memcached: FrontEnd | undefined;
 }
 
 /** Redis' clients know this error, and try again. */
@@ -72,8 +72,8 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
   const caughtUp = async (): Promise<void> => node.read(nobody, true, () => undefined);
   const joined = (): Promise<void> | undefined => (node.hasJoined ? undefined : caughtUp());
   return {
-    redis: redis && waitingDoor(redis, joined, loading),
+    redis: redis && deferredFrontEnd(redis, joined, loading),
     // No text would suit its binary clients.
-    memcached: memcached && waitingDoor(memcached, joined, ""),
+    memcached: memcached && deferredFrontEnd(memcached, joined, ""),
   };
 }

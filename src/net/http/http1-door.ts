@@ -3,12 +3,12 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ProtocolDoor } from "../listener/index.ts";
+import type { FrontEnd } from "../listener/index.ts";
 
 /** How often connections that have become idle are closed while the server stops. */
 const idleCheckMs = 20;
 
-export class Http1Door implements ProtocolDoor {
+export class Http1Door implements FrontEnd {
   /** HttpConnections does. */
   readonly boundsUnreadBytes = true;
   readonly #server: Server;

@@ -3,7 +3,7 @@
 // store.
 
 import type { GrpcStatus, Logger, WaitMeter } from "../../base/index.ts";
-import type { BufferedTotal, LargeReplies, PeerInfo, ProtocolDoor } from "../listener/index.ts";
+import type { BufferedTotal, LargeReplies, PeerInfo, FrontEnd } from "../listener/index.ts";
 import type { ConnectionLimits } from "./limits.ts";
 
 export type { PeerInfo } from "../listener/index.ts";
@@ -198,6 +198,6 @@ export interface GrpcServerOptions {
 }
 
 /** The front end for HTTP/2. Its `close` sends GOAWAY before it waits for calls to end. */
-export interface GrpcServer extends ProtocolDoor {
+export interface GrpcServer extends FrontEnd {
   register(service: Service): void;
 }

@@ -5,9 +5,9 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import { type Logger, silentLogger } from "../../base/index.ts";
 import { acceptQueue } from "./accept-queue.ts";
 import { BufferedTotal } from "./flow/buffered-total.ts";
-import type { ProtocolDoor } from "./door.ts";
+import type { FrontEnd } from "./front-end.ts";
 import { readFirstBytes } from "./first-bytes.ts";
-import { listen, ListenError, type Place } from "./listen.ts";
+import { listen, ListenError, type Endpoint } from "./listen.ts";
 import { filesLeftFree, leavesFilesFree } from "./open-files.ts";
 import { type Bound, Refusals } from "./refusals.ts";
 import type { TlsAcceptor } from "./tls-acceptor.ts";
@@ -17,12 +17,14 @@ import { UnreadWatch } from "./flow/unread-watch.ts";
 
 export interface ClientPortOptions {
   /** The protocols, in the order in which they are asked whose connection it is. */
-  readonly doors: readonly ProtocolDoor[];
+  readonly frontEnds: readonly FrontEnd[];
   /** Certificates and rules; without them TLS connections are closed. */
   readonly tls?: ClientTls | undefined;
   readonly connectionsMax: number;
   readonly connectionsPerAddressMax: number;
-  /** For the TLS handshake and for the first bytes, each; but see `hasSilentClients` of a door. */
+  /**
+   * For the TLS handshake and for the first bytes, each; but see `hasSilentClients` of a front end.
+   */
   readonly prefaceTimeoutMs: number;
   /** What clients leave unread, counted together with that of other ports. */
   readonly buffered?: BufferedTotal | undefined;
@@ -43,7 +45,7 @@ export const clientPortLimits = {
   prefaceTimeoutMs: 10_000,
 } as const satisfies Partial<ClientPortOptions>;
 
-/** What doors tell their clients of the ports of a member. */
+/** What front ends tell their clients of the ports of a member. */
 export interface ConnectionBound {
   /** Of each port. */
   readonly max: number;
@@ -52,22 +54,22 @@ export interface ConnectionBound {
 }
 
 /** An address and what it takes. */
-export interface ListenAddress extends Place {
+export interface ListenAddress extends Endpoint {
   readonly plaintext: boolean;
   readonly tls: boolean;
   /**
-   * The one protocol of this address. Its door gets every connection at once, whatever the first
-   * bytes are, and also before there are any.
+   * The one protocol of this address. Its front end gets every connection at once, whatever the
+   * first bytes are, and also before there are any.
    */
-  readonly only?: ProtocolDoor | undefined;
+  readonly only?: FrontEnd | undefined;
 }
 
-/** After the grace doors say their last words; the port cuts connections a little later. */
+/** After the grace front ends say their last words; the port cuts connections a little later. */
 const farewellMs = 100;
 
 export class ClientPort {
   readonly #options: ClientPortOptions;
-  readonly #doors: Set<ProtocolDoor>;
+  readonly #frontEnds: Set<FrontEnd>;
   readonly #unread: UnreadWatch;
   readonly #refusals: Refusals;
   readonly #servers = new Set<Server>();
@@ -79,7 +81,7 @@ export class ClientPort {
 
   constructor(options: ClientPortOptions) {
     this.#options = options;
-    this.#doors = new Set(options.doors);
+    this.#frontEnds = new Set(options.frontEnds);
     this.#unread = new UnreadWatch(
       options.buffered ?? new BufferedTotal(),
       options.unreadLimits,
@@ -104,7 +106,7 @@ export class ClientPort {
    */
   async listen(address: ListenAddress): Promise<AddressInfo> {
     if (address.only !== undefined) {
-      this.#doors.add(address.only);
+      this.#frontEnds.add(address.only);
     }
     const { tls, prefaceTimeoutMs } = this.#options;
     const inside = { ...address, plaintext: true };
@@ -147,7 +149,10 @@ export class ClientPort {
     );
     this.#destroy(this.#undecided);
     const force = setTimeout(() => this.#destroy(this.#sockets), graceMs + farewellMs);
-    await Promise.all([...[...this.#doors].map((door) => door.close(graceMs)), ...stopped]);
+    await Promise.all([
+      ...[...this.#frontEnds].map((frontEnd) => frontEnd.close(graceMs)),
+      ...stopped,
+    ]);
     clearTimeout(force);
   }
 
@@ -207,28 +212,28 @@ export class ClientPort {
     }
     this.#undecided.add(socket);
     socket.once("close", () => this.#undecided.delete(socket));
-    const { doors, prefaceTimeoutMs } = this.#options;
-    const candidates = only === undefined ? doors : [only];
-    const mayBeSilent = plaintext && candidates.some((door) => door.hasSilentClients);
-    const patience = { timeoutMs: prefaceTimeoutMs, mayBeSilent };
-    readFirstBytes(socket, only === undefined ? doors : [], patience, (recipient) => {
+    const { frontEnds, prefaceTimeoutMs } = this.#options;
+    const candidates = only === undefined ? frontEnds : [only];
+    const mayBeSilent = plaintext && candidates.some((frontEnd) => frontEnd.hasSilentClients);
+    const timeouts = { timeoutMs: prefaceTimeoutMs, mayBeSilent };
+    readFirstBytes(socket, only === undefined ? frontEnds : [], timeouts, (recipient) => {
       this.#undecided.delete(socket);
-      const door = recipient === "tls" ? undefined : (recipient ?? only);
+      const frontEnd = recipient === "tls" ? undefined : (recipient ?? only);
       if (recipient === "tls" && handshakes !== undefined) {
         handshakes.accept(socket);
-      } else if (door !== undefined && plaintext) {
-        this.#handOver(socket, door);
+      } else if (frontEnd !== undefined && plaintext) {
+        this.#handOver(socket, frontEnd);
       } else {
         socket.destroy();
       }
     });
   }
 
-  #handOver(socket: Socket, door: ProtocolDoor): void {
-    if (door.boundsUnreadBytes !== true) {
+  #handOver(socket: Socket, frontEnd: FrontEnd): void {
+    if (frontEnd.boundsUnreadBytes !== true) {
       this.#unread.watch(socket);
     }
     socket.pause();
-    door.accept(socket, this.#unread);
+    frontEnd.accept(socket, this.#unread);
   }
 }

@@ -1,29 +1,29 @@
 // Detects the protocol of a connection from its first bytes.
 
 import type { Socket } from "node:net";
-import type { ProtocolDoor } from "./door.ts";
+import type { FrontEnd } from "./front-end.ts";
 
 /** First byte of a TLS handshake (RFC 8446 section 5.1, record type 22). */
 const tlsHandshake = 0x16;
 
-/** What a connection is given to: a door, a TLS handshake, or nothing, which closes it. */
-export type Recipient = ProtocolDoor | "tls" | undefined;
+/** What a connection is given to: a front end, a TLS handshake, or nothing, which closes it. */
+export type Recipient = FrontEnd | "tls" | undefined;
 
 /**
- * Decides by as few bytes as it can; "more" asks for at least one more than `head` has. Doors are
- * asked in their order: the first that does not say no decides.
+ * Decides by as few bytes as it can; "more" asks for at least one more than `head` has. Front ends
+ * are asked in their order: the first that does not say no decides.
  */
-export function recipientOf(head: Uint8Array, doors: readonly ProtocolDoor[]): Recipient | "more" {
+export function recipientOf(head: Uint8Array, frontEnds: readonly FrontEnd[]): Recipient | "more" {
   if (head.length === 0) {
     return "more";
   }
   if (head[0] === tlsHandshake) {
     return "tls";
   }
-  for (const door of doors) {
-    const speaks = door.speaks(head);
+  for (const frontEnd of frontEnds) {
+    const speaks = frontEnd.speaks(head);
     if (speaks !== false) {
-      return speaks === true ? door : "more";
+      return speaks === true ? frontEnd : "more";
     }
   }
   return undefined;
@@ -36,7 +36,7 @@ export function recipientOf(head: Uint8Array, doors: readonly ProtocolDoor[]): R
  */
 export function readFirstBytes(
   socket: Socket,
-  doors: readonly ProtocolDoor[],
+  frontEnds: readonly FrontEnd[],
   { timeoutMs, mayBeSilent }: { readonly timeoutMs: number; readonly mayBeSilent: boolean },
   onKnown: (recipient: Recipient) => void,
 ): void {
@@ -48,7 +48,7 @@ export function readFirstBytes(
   const stopTimer = (): void => clearTimeout(timer);
   const onData = (chunk: Buffer): void => {
     head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
-    const recipient = recipientOf(head, doors);
+    const recipient = recipientOf(head, frontEnds);
     if (recipient === "more") {
       timer ??= setTimeout(destroy, timeoutMs);
       return;

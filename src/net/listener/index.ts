@@ -1,24 +1,25 @@
-// port: the sockets on which clients connect, for every protocol.
+// listener: the sockets on which clients connect, for every protocol.
 //
 // It listens, does TLS, tells protocols apart, and limits connections and the bytes that clients
 // leave unread.
 //
-// A protocol is a ProtocolDoor (door.ts): it says which first bytes are its own and takes over the
-// connections that begin so. A ClientPort (client-port.ts) accepts connections for its doors:
+// A protocol is a FrontEnd (front-end.ts): it says which first bytes are its own and takes over the
+// connections that begin so. A ClientPort (client-port.ts) accepts connections for its front ends:
 //
-//   listen.ts           a listening socket, with errors in words for the operator
-//   accept-queue.ts     lets requests wait while many connections wait to be accepted
-//   open-files.ts       whether the process has file descriptors to spare
-//   refusals.ts         counts and logs refused connections
-//   client-warnings.ts  logs what clients meet again and again
-//   first-bytes.ts      finds the door for the first bytes of a connection
-//   waiting-door.ts     holds connections that a door cannot serve yet
-//   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
-//   peer.ts             the client's address and certificate
-//   busy-poll.ts        stays awake for the next request of a client that sends one after another
-//   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
-//   departures.ts       lets answers to several clients leave together
-//   close-socket.ts     ends a connection behind the last answer
+//   listen.ts             a listening socket, with errors in words for the operator
+//   accept-queue.ts       lets requests wait while many connections wait to be accepted
+//   open-files.ts         whether the process has file descriptors to spare
+//   refusals.ts           counts and logs refused connections
+//   client-warnings.ts    rate-limited warnings about clients
+//   first-bytes.ts        finds the front end for the first bytes of a connection
+//   deferred-front-end.ts holds connections that a front end cannot serve yet
+//   tls-handshakes.ts     TLS, inside of which the first bytes are examined again
+//   tls-acceptor.ts       the handshakes themselves, also for members
+//   peer.ts               the client's address and certificate
+//   busy-poll.ts          polls for the next request of a single sequential client
+//   pipelined-socket.ts   reads ahead of clients that write a whole pipeline before they read
+//   write-coalescer.ts    coalesces the writes to several clients
+//   close-socket.ts       ends a connection behind the last answer
 //
 // flow/ bounds the memory and the time that clients take:
 //
@@ -31,12 +32,12 @@
 //   flow/input-queue.ts      gives the clients of one protocol a time slice in each tick
 //   flow/unread-watch.ts     closes clients that do not read their answers
 //
-// To add a protocol: write a door in a folder of its own, and name it where the server composes its
-// ports (src/server/client-ports.ts). On a shared address its first bytes must differ from those of
-// the others. `ListenAddress.only` gives it an address where it takes everything.
+// To add a protocol: write a front end in a folder of its own, and name it where the server
+// composes its ports (src/server/client-ports.ts). On a shared address its first bytes must differ
+// from those of the others. `ListenAddress.only` gives it an address where it takes everything.
 //
 // Rules:
-// - Limits on connections, time and unread bytes are here, so that no door can forget them.
+// - Limits on connections, time and unread bytes are here, so that no front end can forget them.
 // - A refused connection is closed at once without an answer, since its protocol is not known yet.
 
 export { loopClock } from "./accept-queue.ts";
@@ -50,9 +51,9 @@ export { busyPoll } from "./busy-poll.ts";
 export * from "./client-port.ts";
 export { ClientWarnings, closedMessage } from "./client-warnings.ts";
 export { closeSocket } from "./close-socket.ts";
-export { Departures, type Sender } from "./departures.ts";
-export { waitingDoor } from "./waiting-door.ts";
-export type { ProtocolDoor } from "./door.ts";
+export { WriteCoalescer, type Sender } from "./write-coalescer.ts";
+export { deferredFrontEnd } from "./deferred-front-end.ts";
+export type { FrontEnd } from "./front-end.ts";
 export { InputQueue } from "./flow/input-queue.ts";
 export { LargeReplies, noRoomForReply } from "./flow/large-replies.ts";
 export { type Admission, LargeRequests } from "./flow/large-requests.ts";

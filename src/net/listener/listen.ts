@@ -10,7 +10,7 @@ import { clearStaleSocket } from "./stale-socket.ts";
 const backlog = 511;
 
 /** Where to listen. */
-export interface Place {
+export interface Endpoint {
   readonly host: string;
   /** 0 lets the system choose. */
   readonly port: number;
@@ -52,7 +52,7 @@ const reasons: Readonly<Record<string, string>> = {
 
 /** Rejects with ListenError. A unix socket that a dead process has left is removed first. */
 export async function listen(
-  { host, port, path }: Place,
+  { host, port, path }: Endpoint,
   onSocket: (socket: Socket) => void,
 ): Promise<Listener> {
   if (path !== undefined) {
@@ -65,8 +65,8 @@ export async function listen(
   return new Promise((resolve, reject) => {
     server.once("error", (error: NodeJS.ErrnoException) => {
       const code = error.code ?? "UNKNOWN";
-      const place = path ?? `${host}:${port}`;
-      const text = `cannot listen on ${place}: ${reasons[code] ?? error.message}`;
+      const address = path ?? `${host}:${port}`;
+      const text = `cannot listen on ${address}: ${reasons[code] ?? error.message}`;
       reject(new ListenError(code, text, error));
     });
     server.listen(path === undefined ? { host, port, backlog } : { path, backlog }, () => {

@@ -160,7 +160,7 @@ export class Connection implements Holder, Sender {
     if (!this.#isWaiting) {
       if (this.#output.sizeBytes > 0 && !this.#isLeaving) {
         this.#isLeaving = true;
-        this.#member.departures.add(this);
+        this.#member.coalescer.add(this);
       }
       this.#finish();
     }

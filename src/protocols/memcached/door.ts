@@ -3,11 +3,11 @@
 // Methods of HTTP are written in capitals.
 
 import type { Socket } from "node:net";
-import type { ProtocolDoor, UnreadWatch } from "../../net/listener/index.ts";
+import type { FrontEnd, UnreadWatch } from "../../net/listener/index.ts";
 import { binaryMagic, Connection } from "./connection.ts";
 import { MemcachedMember, type MemcachedMemberParts } from "./session/member.ts";
 
-export class MemcachedDoor implements ProtocolDoor {
+export class MemcachedDoor implements FrontEnd {
   readonly hasSilentClients = true;
   readonly #member: MemcachedMember;
   readonly #connections = new Set<Connection>();

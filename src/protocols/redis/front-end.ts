@@ -3,7 +3,7 @@
 // address of its own it takes everything.
 
 import type { Socket } from "node:net";
-import type { ProtocolDoor, UnreadWatch } from "../../net/listener/index.ts";
+import type { FrontEnd, UnreadWatch } from "../../net/listener/index.ts";
 import { clientQuestions } from "./admin/clients/other-clients.ts";
 import { answererOf } from "./admin/clients/other-members.ts";
 import { pauseQuestion } from "./admin/clients/pause-commands.ts";
@@ -37,7 +37,7 @@ function isHealthCheck(head: Uint8Array): boolean | undefined {
   return !/ HTTP\/\d\.\d\r?$/.test(latin1(head.subarray(0, end)));
 }
 
-export class RedisDoor implements ProtocolDoor {
+export class RedisDoor implements FrontEnd {
   readonly hasSilentClients = true;
   readonly #services: Context;
   readonly #flow: PipelineFlowControl;

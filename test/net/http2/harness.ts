@@ -209,7 +209,7 @@ export async function startServer(
   grpc.register(testService(seen));
   const port = new ClientPort({
     ...clientPortLimits,
-    doors: http === undefined ? [grpc] : [grpc, new Http1Door(http)],
+    frontEnds: http === undefined ? [grpc] : [grpc, new Http1Door(http)],
     ...portOptions,
   });
   const plaintext = portOptions.tls === undefined;

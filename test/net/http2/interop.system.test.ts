@@ -155,7 +155,7 @@ test.each(kinds)("grpc-go by etcdctl: get and watch, with %s", async (kind) => {
       },
     },
   });
-  const port = new ClientPort({ ...clientPortLimits, doors: [grpc] });
+  const port = new ClientPort({ ...clientPortLimits, frontEnds: [grpc] });
   const bound = await port.listen({ host: "127.0.0.1", port: 0, plaintext: true, tls: false });
   const env = { ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: `127.0.0.1:${bound.port}` };
   expect(await run("etcdctl", ["get", "k"], env)).toBe("k\nv\n");

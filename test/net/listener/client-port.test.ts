@@ -20,8 +20,8 @@ import {
   clientPortLimits,
   type ClientTls,
   peerOf,
-  type ProtocolDoor,
-  waitingDoor,
+  type FrontEnd,
+  deferredFrontEnd,
 } from "../../../src/net/listener/index.ts";
 import { kinds, RawClient, startServer, until } from "../http2/harness.ts";
 
@@ -249,7 +249,7 @@ test("a slow HTTP/1.1 head meets node's timeouts though the server never listens
 test("a port in use is a clear error", async () => {
   const server = await startServer("grpc-js");
   const grpc = createGrpcServer("grpc-js", grpcOptions);
-  const port = new ClientPort({ ...clientPortLimits, doors: [grpc] });
+  const port = new ClientPort({ ...clientPortLimits, frontEnds: [grpc] });
   const address = { host: "127.0.0.1", port: server.portNumber, plaintext: true, tls: false };
   await expect(port.listen(address)).rejects.toThrow(
     `cannot listen on 127.0.0.1:${server.portNumber}: the address is in use by another process`,
@@ -269,7 +269,7 @@ test("close frees the port, cuts who never spoke, and is idempotent", async () =
 });
 
 /** A protocol of lines that begin with `*`, answered with who asked; as a new door would be. */
-class StarDoor implements ProtocolDoor {
+class StarDoor implements FrontEnd {
   readonly hasSilentClients = true;
   readonly sockets = new Set<Socket>();
 
@@ -310,8 +310,8 @@ describe("another door", () => {
     const trust = { ca: file("client.crt"), requestCert: true, rejectUnauthorized: true };
     const tls = withCertificate("server", trust);
     const grpc = createGrpcServer("direct", grpcOptions);
-    const doors = [grpc, new Http1Door(httpServer()), star];
-    const port = new ClientPort({ ...clientPortLimits, doors, tls });
+    const frontEnds = [grpc, new Http1Door(httpServer()), star];
+    const port = new ClientPort({ ...clientPortLimits, frontEnds, tls });
     const place = { host: "127.0.0.1", port: 0, plaintext: true, tls: true };
     const bound = await port.listen(place);
     const plain = connect(bound.port, "127.0.0.1");
@@ -333,7 +333,7 @@ describe("another door", () => {
 
   test("has an address to itself: any bytes are its own, and it may wait for them", async () => {
     const star = new StarDoor();
-    const port = new ClientPort({ ...clientPortLimits, doors: [], prefaceTimeoutMs: 50 });
+    const port = new ClientPort({ ...clientPortLimits, frontEnds: [], prefaceTimeoutMs: 50 });
     const place = { host: "127.0.0.1", port: 0, plaintext: true, tls: false };
     const bound = await port.listen({ ...place, only: star });
     const socket = connect(bound.port, "127.0.0.1");
@@ -344,10 +344,10 @@ describe("another door", () => {
   });
 
   test("keeps silent clients, but not those that stop half-way or owe a handshake", async () => {
-    const star = waitingDoor(new StarDoor(), () => undefined, "");
-    const doors = [createGrpcServer("direct", grpcOptions), star];
+    const star = deferredFrontEnd(new StarDoor(), () => undefined, "");
+    const frontEnds = [createGrpcServer("direct", grpcOptions), star];
     const tls = withCertificate("server");
-    const port = new ClientPort({ ...clientPortLimits, doors, tls, prefaceTimeoutMs: 1_000 });
+    const port = new ClientPort({ ...clientPortLimits, frontEnds, tls, prefaceTimeoutMs: 1_000 });
     const host = "127.0.0.1";
     const place = { host, port: 0, plaintext: true, tls: true };
     const shared = await port.listen(place);
@@ -370,7 +370,7 @@ describe("another door", () => {
   test("has its clients closed when they do not read", async () => {
     const star = new StarDoor();
     const unreadLimits = { stalledAnyTimeoutMs: 1_000 };
-    const port = new ClientPort({ ...clientPortLimits, doors: [star], unreadLimits });
+    const port = new ClientPort({ ...clientPortLimits, frontEnds: [star], unreadLimits });
     const place = { host: "127.0.0.1", port: 0, plaintext: true, tls: false };
     const bound = await port.listen(place);
     const socket = connect(bound.port, "127.0.0.1");

@@ -12,9 +12,9 @@ import { busyPoll } from "../busy-poll.ts";
 import { budgets } from "./budgets.ts";
 import { ByteBudget } from "./byte-budget.ts";
 
-/** Beyond this a door gets the bytes at once. Only it can tell whether to read more. */
+/** Beyond this a front end gets the bytes at once. Only it can tell whether to read more. */
 const connectionBytesMax = 256 * 1024;
-/** In its place, while the door `isBehind`: one full read. */
+/** In its place, while the front end `isBehind`: one full read. */
 const connectionBytesMaxWhenBehind = 64 * 1024;
 /** About what the object of a chunk takes. */
 const chunkOverheadBytes = 128;
@@ -30,7 +30,7 @@ interface Input {
 }
 
 export class InputQueue {
-  /** Whether the door is likely to stop reading a client that sends much. */
+  /** Whether the front end is likely to stop reading a client that sends much. */
   isBehind: () => boolean = () => false;
   readonly #slices: TimeSlices;
   readonly #budget = new ByteBudget(budgets.input);
@@ -45,7 +45,7 @@ export class InputQueue {
   onChunk(socket: Socket, listener: (chunk: Buffer) => void): void {
     const input: Input = { socket, listener, chunks: [], sizeBytes: 0, isQueued: false };
     const deliver = (): void => this.#deliver(input);
-    // The door hears of the end after all that came before it.
+    // The front end hears of the end after all that came before it.
     socket.prependListener("end", deliver).prependListener("error", deliver);
     const client = busyPoll.addClient();
     socket.on("data", (chunk: Buffer) => {
@@ -80,7 +80,9 @@ export class InputQueue {
     }
   }
 
-  /** For a door that reads its sockets by itself: what a request must wait for, if anything. */
+  /**
+   * For a front end that reads its sockets by itself: what a request must wait for, if anything.
+   */
   turn(): Promise<void> | undefined {
     return this.#slices.admits()
       ? undefined

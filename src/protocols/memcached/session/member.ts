@@ -4,7 +4,7 @@ import { type Clock, type MetricsRegistry, WaitMeter } from "../../../base/index
 import {
   type BufferedTotal,
   type ConnectionBound,
-  Departures,
+  WriteCoalescer,
   InputQueue,
   LargeRequests,
   WriteBacklog,
@@ -36,7 +36,7 @@ export class MemcachedMember {
   readonly sessions = new Set<Session>();
   readonly statistics = new Statistics();
   readonly accessTimes = new AccessTimes();
-  readonly departures = new Departures();
+  readonly coalescer = new WriteCoalescer();
   readonly input = new InputQueue();
   readonly mediumRequests: LargeRequests;
   readonly writeBacklog: WriteBacklog;

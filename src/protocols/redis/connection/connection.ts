@@ -86,7 +86,7 @@ export class Connection implements Link, Holder {
     };
     this.#pipeline = new PipelinedSocket(socket, watched, flow.input, goOn);
     this.#outgoing = new OutgoingReplies(this.#pipeline, {
-      departures: flow.departures,
+      coalescer: flow.coalescer,
       statistics: context.statistics,
     });
     this.#context = context;

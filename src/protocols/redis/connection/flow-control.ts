@@ -3,14 +3,14 @@
 
 import { type Clock, type MetricsRegistry, WaitMeter } from "../../../base/index.ts";
 import {
-  Departures,
+  WriteCoalescer,
   InputQueue,
   LargeRequests,
   WriteBacklog,
 } from "../../../net/listener/index.ts";
 
 export class PipelineFlowControl {
-  readonly departures = new Departures();
+  readonly coalescer = new WriteCoalescer();
   readonly input = new InputQueue();
   readonly largeRequests: LargeRequests;
   /** Separate, since a single large request may hold up the others for seconds. */

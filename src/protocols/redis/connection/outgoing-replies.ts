@@ -1,6 +1,6 @@
 // What a client is sent: replies, and messages between them, in one order and in few writes.
 
-import type { Departures, PipelinedSocket, Sender } from "../../../net/listener/index.ts";
+import type { WriteCoalescer, PipelinedSocket, Sender } from "../../../net/listener/index.ts";
 import { type Answer, Pushes } from "../resp/answer.ts";
 import { type ProtocolVersion, ReplyWriter } from "../resp/reply-writer.ts";
 import type { Session } from "../session/session.ts";
@@ -9,7 +9,7 @@ import type { Session } from "../session/session.ts";
 const writtenBytesMax = 64 * 1024;
 
 interface Parts {
-  readonly departures: Departures;
+  readonly coalescer: WriteCoalescer;
   readonly statistics: { outputBytes: number };
 }
 
@@ -121,7 +121,7 @@ export class OutgoingReplies implements Sender {
     }
     if (this.#writer.sizeBytes > 0 && !this.#isLeaving) {
       this.#isLeaving = true;
-      this.#parts.departures.add(this);
+      this.#parts.coalescer.add(this);
     }
   }
 

@@ -143,7 +143,12 @@ export class DoorWorld implements AsyncDisposable {
       connections,
       writeBytesMax: 1024 * 1024,
     };
-    const clientPort = new ClientPort({ ...clientPortLimits, doors: [], buffered, unreadLimits });
+    const clientPort = new ClientPort({
+      ...clientPortLimits,
+      frontEnds: [],
+      buffered,
+      unreadLimits,
+    });
     const { port } = await clientPort.listen({
       host: "127.0.0.1",
       port: 0,

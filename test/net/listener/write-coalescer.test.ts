@@ -1,7 +1,7 @@
 // When the answers to clients leave.
 
 import { expect, it } from "vitest";
-import { Departures } from "../../../src/net/listener/index.ts";
+import { WriteCoalescer } from "../../../src/net/listener/index.ts";
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -9,30 +9,30 @@ let sent: string[] = [];
 const senders = Array.from("abcdefg", (name) => ({ flush: () => void sent.push(name) }));
 
 /** Who has left when all of them have been added, one after the other. */
-function add(departures: Departures, names: string): string {
+function add(coalescer: WriteCoalescer, names: string): string {
   for (const name of names) {
-    departures.add(senders["abcdefg".indexOf(name)] as (typeof senders)[number]);
+    coalescer.add(senders["abcdefg".indexOf(name)] as (typeof senders)[number]);
   }
   return sent.join("");
 }
 
 it("lets answers leave at once while one client talks, and together when several do", async () => {
-  const departures = new Departures();
+  const coalescer = new WriteCoalescer();
   sent = [];
   // It may be the first of several.
-  expect(add(departures, "a")).toBe("");
+  expect(add(coalescer, "a")).toBe("");
   await turn();
   expect(sent.join("")).toBe("a");
-  expect(add(departures, "a")).toBe("aa");
-  expect(add(departures, "ba")).toBe("aa");
+  expect(add(coalescer, "a")).toBe("aa");
+  expect(add(coalescer, "ba")).toBe("aa");
   await turn();
   expect(sent.join("")).toBe("aaba");
 });
 
 it("does not let many wait for the end of the turn", async () => {
-  const departures = new Departures();
+  const coalescer = new WriteCoalescer();
   sent = [];
-  expect(add(departures, "abcdefg")).toBe("abcdef");
+  expect(add(coalescer, "abcdefg")).toBe("abcdef");
   await turn();
   expect(sent.join("")).toBe("abcdefg");
 });

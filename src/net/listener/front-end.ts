@@ -1,11 +1,10 @@
-// What a protocol gives to a ClientPort: the first bytes that are its own, and who takes over the
-// connections that begin so.
+// The interface between a protocol and a ClientPort: detection by first bytes, and accepting.
 
 import type { Socket } from "node:net";
 import type { UnreadWatch } from "./flow/unread-watch.ts";
 
 /** The server's side of one protocol. It never listens itself. */
-export interface ProtocolDoor {
+export interface FrontEnd {
   /**
    * Whether a connection that begins with `head`, at least one byte, speaks this protocol;
    * undefined while more bytes are needed to tell.
@@ -13,7 +12,7 @@ export interface ProtocolDoor {
   speaks(head: Uint8Array): boolean | undefined;
   /**
    * Takes over a connection: a TLSSocket when it came over TLS (`peerOf` tells whose certificate it
-   * has). The socket is paused, and what the port has read of it is read again. A door stops
+   * has). The socket is paused, and what the port has read of it is read again. A front end stops
    * reading while its socket holds answers that the client has not taken (`writableNeedDrain`), or
    * leaves that to a PipelinedSocket, which reports to `unread`.
    */
@@ -24,8 +23,8 @@ export interface ProtocolDoor {
    */
   close(graceMs: number): Promise<void>;
   /**
-   * The door itself closes clients that do not read, because it queues answers outside of the
-   * socket. For other doors the port does it.
+   * The front end itself closes clients that do not read, because it queues answers outside of the
+   * socket. For other front ends the port does it.
    */
   readonly boundsUnreadBytes?: boolean;
   /**
