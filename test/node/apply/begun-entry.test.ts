@@ -11,6 +11,7 @@ import {
   type Clock,
   type Entry,
   fromUtf8,
+  newestFeatureLevel,
   noLease,
   SeededRng,
   system,
@@ -69,7 +70,9 @@ async function begin(): Promise<OpenedState> {
   ]);
   const meta = { index: toLogIndex(1), term, conf: membership.confState };
   await engine.write(foundingRecords(membership, meta), { sync: true });
-  return openState(engine, options);
+  const opened = await openState(engine, options);
+  opened.state.features.raise(newestFeatureLevel);
+  return opened;
 }
 
 function logOf({ state }: OpenedState): string {
