@@ -33,7 +33,7 @@ export interface NodeConfig {
   readonly clientUrls: readonly string[];
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  /** Whether a leader may read by a lease instead of asking the others; not when not given. */
+  /** Whether a leader may read by a lease instead of asking the others; off by default. */
   readonly leaseReads?: boolean | undefined;
   /** Whether a start may shorten the wait for a leader (--initial-election-tick-advance). */
   readonly electionTickAdvance: boolean;
@@ -46,36 +46,36 @@ export interface NodeConfig {
   readonly quotaBytes: number;
   /** History that stays when the quota is near; 0 or nothing never removes any. */
   readonly quotaCompactionRetentionMs?: number | undefined;
-  /** The quota of the other protocols' data; none when not given or 0. */
+  /** The quota of the other protocols' data; none by default or 0. */
   readonly dataQuotaBytes?: number | undefined;
-  /** What happens to that data near its quota, unless clients set it; nothing when not given. */
+  /** What happens to that data near its quota, unless clients set it; nothing by default. */
   readonly evictionPolicy?: EvictionPolicy | undefined;
   readonly memoryBudgetBytes: number;
   /** Sizes of the store's records, where they are not to be the usual ones. */
   readonly store?: Partial<StoreConfig> | undefined;
-  /** Less overwritten data of other protocols waits for its compaction; 64 MiB when not given. */
+  /** Less overwritten data of other protocols waits for its compaction; 64 MiB by default. */
   readonly overwrittenBytesMin?: number | undefined;
-  /** Bounds the entries of one message between members; the core's default when not given. */
+  /** Bounds the entries of one message between members; the core's default by default. */
   readonly messageSizeBytesMax?: number | undefined;
-  /** How long a simple token lives unused, milliseconds; 300,000 when not given. */
+  /** How long a simple token lives unused, milliseconds; 300,000 by default. */
   readonly authTokenTtlMs?: number | undefined;
   readonly progressNotifyIntervalMs: number;
-  /** How often the others are told how far this member's log has come; 60,000 ms when not given. */
+  /** How often the others are told how far this member's log has come; 60,000 ms by default. */
   readonly introductionIntervalMs?: number | undefined;
   /** Learners that the cluster may have at once. */
   readonly learnersMax: number;
   /** Whether changes that would endanger the quorum are refused. */
   readonly strictReconfiguration: boolean;
-  /** Whether and when the members' stores are compared; never when not given. */
+  /** Whether and when the members' stores are compared; never by default. */
   readonly corruptionCheck?: CorruptionCheckConfig | undefined;
-  /** Whether learners that have caught up are made voters; not when not given. */
+  /** Whether learners that have caught up are made voters; off by default. */
   readonly promoteLearners?: boolean | undefined;
   /** Whether no member had published its name in the state that this one has opened. */
   readonly isNewCluster?: boolean | undefined;
-  /** The highest feature level that it knows; that of this version when not given. */
+  /** The highest feature level that it knows; that of this version by default. */
   readonly featureLevel?: number | undefined;
-  /** A command that takes longer than this to apply is logged; 100 ms when not given. */
+  /** A command that takes longer than this to apply is logged; 100 ms by default. */
   readonly slowApplyMs?: number | undefined;
-  /** Whether everything on the disk is read over and over, to find rot; not when not given. */
+  /** Whether everything on the disk is read over and over, to find bit rot; off by default. */
   readonly scrub?: boolean | undefined;
 }

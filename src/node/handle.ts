@@ -85,7 +85,7 @@ export interface NodeStatus {
   readonly otherMemberCount: number;
   /** Writes that came to this member and wait for their outcome. */
   readonly pendingProposals: number;
-  /** For how long the write to the log that is under way has lasted; 0 when none is. */
+  /** For how long the write to the log that is in progress has lasted; 0 when none is. */
   readonly logWriteMs: number;
   /** That is so long that the disk seems to hang: writes through this member time out. */
   readonly isLogStalled: boolean;
@@ -177,7 +177,7 @@ export type DataResult = DataStoreResult | DataReplaced;
 export interface OpenRead {
   /** "lost" if a snapshot has replaced the data, or it was closed. Only "taken" has a next one. */
   step(): Promise<"taken" | "done" | "lost">;
-  /** To be called in any case. Until then compaction frees nothing of its revision. */
+  /** Must be called in any case. Until then compaction frees nothing of its revision. */
   close(): void;
 }
 
@@ -358,7 +358,7 @@ export interface Maintenance {
   compactionDone(): Promise<void>;
   /**
    * The state applied here now as an etcd backend file of `storageVersion`, without its hash; to be
-   * closed. It is made before this resolves, while everything goes on. Rejects with the reason of
+   * closed. It is made before this resolves, while everything continues. Rejects with the reason of
    * `signal` soon after that is aborted, and leaves nothing behind. Only root may have one.
    */
   backup(caller: Caller, storageVersion: string, signal: AbortSignal): Promise<Backup>;

@@ -13,7 +13,7 @@ export class AccessChanges implements AccessListeners {
     return () => this.#listeners.delete(listener);
   }
 
-  /** To be called whenever `auth` may have changed. */
+  /** Must be called whenever `auth` may have changed. */
   check({ enabled, revision, signedOut }: AuthReader): void {
     // Neither enabling authentication nor a sign-out raises the revision.
     const state = `${enabled} ${revision} ${signedOut.size}`;

@@ -19,10 +19,10 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   readonly #sink: CallerWatchSink;
   readonly #stream: WatchStream;
   readonly #stopFollowing: () => void;
-  /** Without those of the system. */
+  /** The open watches, except those of `system`. */
   readonly #watches = new Map<bigint, WatchOptions>();
   #creating: WatchOptions | undefined;
-  /** Why the watch that is being cancelled may not go on. */
+  /** Why the watch that is being cancelled may not continue. */
   #denial: ErrorCode | undefined;
 
   /** `node` is asked for its users each time: a received snapshot brings others. */

@@ -64,7 +64,7 @@ export class StateMachine {
   #loading = false;
   readonly #prefetcher: Prefetcher;
   #runScheduled = false;
-  /** Counts state replacements; a load begun before one is for nothing. */
+  /** Counts state replacements; a load that began before one is discarded. */
   #generation = 0;
   #stopped = false;
   readonly #compactionWait: CompactionWait;
@@ -259,14 +259,14 @@ export class StateMachine {
     this.recordsLoaded += recordCount;
   }
 
-  /** Executes what has missed records before. */
+  /** Re-executes a read or command that has missed records. */
   #again<T>(workingSet: WorkingSet, execute: () => T, onWork?: () => void): T {
     return this.#blocking === undefined
       ? execute()
       : this.#blocking.run(workingSet, execute, onWork);
   }
 
-  /** No more reads of the engine until `replace`; resolves when none is under way. */
+  /** No more reads of the engine until `replace`; resolves when none is in progress. */
   async quiesce(): Promise<void> {
     this.#blocking = undefined;
     this.#replacing = Promise.withResolvers<void>();
@@ -326,13 +326,13 @@ export class StateMachine {
     }
   }
 
-  /** What cannot be loaded stops the member. */
+  /** A failed load stops the member. */
   readonly #loadFailed = (error: unknown): never => {
     this.#hooks.onFatal(error);
     throw error;
   };
 
-  /** A record that a read finds damaged is not for its reader alone to know. */
+  /** Corruption that a read finds stops the member. */
   #stopIfDamaged(error: unknown): void {
     if (error instanceof CorruptionError) {
       this.#hooks.onFatal(error);
@@ -344,7 +344,7 @@ export class StateMachine {
       return;
     }
     if (this.#paused === undefined && this.#isFull) {
-      // `takeCheckpoint` goes on. Reads may have filled the store when no checkpoint was due.
+      // `takeCheckpoint` continues. Reads may have filled the store when no checkpoint was due.
       this.#hooks.onFull();
       return;
     }
@@ -397,7 +397,7 @@ export class StateMachine {
     }
   }
 
-  /** What a paused command has found must stay. */
+  /** Not while a command is paused: the records that it has found must stay in memory. */
   #trim(): void {
     if (this.#paused === undefined) {
       this.#state.stores.trim(this.#workingSets.extraBytes);

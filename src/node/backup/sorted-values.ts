@@ -28,7 +28,7 @@ import { PartitionFile } from "./partition-file.ts";
 
 const partitionKeysMax = 16_384;
 const partitionBytesMax = 4 * 1024 * 1024;
-/** It yields after so many values. */
+/** It yields after this many values. */
 const valuesAtOnce = 1_024;
 /** A record of the file: revision 8, sub 4, length of the key 4 and of the value 4, key, value. */
 const headBytes = 20;

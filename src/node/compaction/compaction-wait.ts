@@ -7,7 +7,7 @@
 
 import type { Clock, Timer } from "../../base/index.ts";
 
-/** A wait takes at most so many times the time since the last one, and so many milliseconds. */
+/** A wait takes at most this many times the time since the last one, and this many milliseconds. */
 const waitFactorMax = 16;
 const waitMsMax = 200;
 

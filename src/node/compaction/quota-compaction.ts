@@ -1,4 +1,4 @@
-// Compacts old revisions when the store nears its quota, so that writes go on
+// Compacts old revisions when the store nears its quota, so that writes continue
 // (--quota-compaction-retention).
 //
 // - The leader compacts, by the usual command. Below the high watermark it removes only half of the
@@ -10,7 +10,7 @@
 // - Each member notes how far the store had come when, so that a new leader knows it too. After a
 //   restart nothing is compacted until the retention has passed once.
 // - What is left when that is not enough is data, or too recent. Then the quota stops the writes,
-//   and they go on when compaction has freed space.
+//   and they continue when compaction has freed space.
 
 import { isUnavailable } from "../../base/index.ts";
 import type { Logger } from "../../base/index.ts";

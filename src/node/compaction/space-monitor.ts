@@ -26,9 +26,9 @@ import type { Alarm, CommandKind, CommandResult } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import { QuotaCompaction } from "./quota-compaction.ts";
 
-/** Shares of the quota that are worth a line in the log. */
+/** Shares of the quota at which a warning is logged. */
 const warningLevels = [0.8, 0.9, 0.95] as const;
-/** NOSPACE ends below this share of the quota, once it has lasted so long, milliseconds. */
+/** NOSPACE ends below this share of the quota, once it has lasted this long, milliseconds. */
 const lowWater = 0.9;
 const disarmAfterMs = 3_000;
 /** Files are worth a pass when they exceed what they hold by this share of it and this, bytes. */
@@ -37,14 +37,14 @@ const excessBytesMin = 16 * 1024 * 1024;
 /** And when the freeable part has grown since the last pass: by this share, and by this, bytes. */
 const growthShareMin = 1 / 16;
 const growthBytesMin = 8 * 1024 * 1024;
-/** So many times that growth ends the pause after a pass that won little. */
+/** So many times that growth ends the pause after a pass that freed little. */
 const pausedGrowthMax = 3;
 const reclaimPauseMs = 30_000;
-/** The pause after a pass that won little, and after many such passes, milliseconds. */
+/** The pause after a pass that freed little, and after many such passes, milliseconds. */
 const backoffMs = 600_000;
 const backoffMsMax = 12 * 3_600_000;
-const littleWon = 1 / 32;
-/** So many times what is worth a pass does not wait for the end of a compaction. */
+const littleFreedShare = 1 / 32;
+/** This many times what is worth a pass does not wait for the end of a compaction. */
 const urgentShare = 2;
 /** Compactions that follow each other within this time share a pass, milliseconds. */
 const settleMs = 2_000;
@@ -135,12 +135,12 @@ export class SpaceMonitor {
   #disarming = false;
   #reclaiming: Promise<void> | undefined;
   #reclaimNotBeforeMs = 0;
-  /** A pass that won little leaves the disk to others for three times as long. */
+  /** A pass that freed little leaves the disk to others for three times as long. */
   #urgentNotBeforeMs = 0;
   /** What the last pass left of the freeable bytes. */
   #leftBytes = 0;
   #backoffMs = backoffMs;
-  /** The compacted revision when the last pass began; undefined if compaction was under way. */
+  /** The compacted revision when the last pass began; undefined if compaction was in progress. */
   #reclaimedTo: number | undefined;
   #compactedAtMs = 0;
 
@@ -181,8 +181,8 @@ export class SpaceMonitor {
   }
 
   /**
-   * After a compaction has ended, and now and then besides. `hasGrown`: there
-   * is more to win than the last pass left.
+   * After a compaction has ended, and periodically besides. `hasGrown`: there is more to free than
+   * the last pass left.
    */
   #isReclaimDue(hasGrown: boolean, nowMs: number): boolean {
     const compacted = this.#node.compactedRevision();
@@ -218,7 +218,7 @@ export class SpaceMonitor {
     return excess > urgentShare * worthBytes;
   }
 
-  /** Begins to give back what the disk can have, unless that is under way. */
+  /** Begins a pass that reclaims disk space, unless that is in progress. */
   reclaim(): void {
     this.#reclaiming ??= this.#reclaim().then(
       () => {
@@ -241,10 +241,10 @@ export class SpaceMonitor {
     this.#node.onReclaim(undefined);
     this.#reclaimedTo = this.#node.compactedRevision();
     const isEarly = this.#node.isCompacting();
-    let wonBytes = 0;
+    let freedBytes = 0;
     try {
       await this.#node.flush();
-      wonBytes = (await engine.reclaim?.(() => this.#isPressing())) ?? 0;
+      freedBytes = (await engine.reclaim?.(() => this.#isPressing())) ?? 0;
     } catch (error) {
       // A store that was closed or replaced meanwhile has nothing to give back.
       if (engine === this.#node.engine() && !isUnavailable(error)) {
@@ -256,7 +256,7 @@ export class SpaceMonitor {
     }
     const nowMs = this.#clock.monotonicMs();
     this.#node.onReclaim(nowMs - startedMs);
-    const isLittle = wonBytes < before * littleWon;
+    const isLittle = freedBytes < before * littleFreedShare;
     // What compaction frees after the beginning is for the next pass.
     const isFutile = isLittle && !isEarly;
     this.#leftBytes = this.#garbage().freeable;
@@ -265,7 +265,7 @@ export class SpaceMonitor {
     this.#reclaimNotBeforeMs = nowMs + (isFutile ? this.#backoffMs : reclaimPauseMs);
     this.#backoffMs = isFutile ? Math.min(2 * this.#backoffMs, backoffMsMax) : backoffMs;
     // Under writes the files may have grown all the same.
-    const sizes = { freed: wonBytes, before, after: engine.sizeBytes() };
+    const sizes = { freed: freedBytes, before, after: engine.sizeBytes() };
     this.#logger.info(
       { ...sizes, elapsedMs: Math.round(nowMs - startedMs) },
       "gave disk space back",

@@ -26,7 +26,7 @@ export class FileMonitor {
   readonly #logger: Logger;
   readonly #free: MetricFamily<Gauge>;
   readonly #low: MetricFamily<Gauge>;
-  /** Infinity while a look is under way. */
+  /** Infinity while a look is in progress. */
   #lookAtMs = 0;
   #warnAtMs = 0;
 

@@ -1,10 +1,10 @@
-// Times one kind of operation on the disk while it is under way, and logs one that hangs. It counts
-// ticks, so the disk is not blamed for the time in which the process was paused.
+// Times one kind of operation on the disk while it is in progress, and logs one that hangs. It
+// counts ticks, so the disk is not blamed for the time in which the process was paused.
 
 import type { Logger } from "../../base/index.ts";
 import type { NodeConfig } from "../devices.ts";
 
-/** An operation that lasts so many election timeouts is more than slow. */
+/** An operation that lasts this many election timeouts counts as hanging. */
 const stalledTimeouts = 5;
 
 export class PendingOperation {
@@ -30,7 +30,7 @@ export class PendingOperation {
     return this.#elapsedMs;
   }
 
-  /** Of recent operations, and the one under way. */
+  /** Of recent operations, and the one in progress. */
   get slowestMs(): number {
     return Math.max(this.#slowestMs, this.#slowestBeforeMs);
   }
@@ -39,7 +39,7 @@ export class PendingOperation {
     return this.#elapsedMs >= this.#stalledMs;
   }
 
-  /** `operation` is the oldest one under way; only its identity counts. */
+  /** `operation` is the oldest one in progress; only its identity counts. */
   tick(operation: object | undefined): void {
     const beforeMs = this.#elapsedMs;
     const goesOn = operation !== undefined && operation === this.#operation;

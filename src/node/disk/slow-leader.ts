@@ -7,7 +7,7 @@ import type { RaftStatus } from "../../raft/index.ts";
 import { ApplyLag, type AskApplied } from "./apply-lag.ts";
 import { LogLag } from "./log-lag.ts";
 
-/** After so many election timeouts without a hand-over, earlier ones are forgotten. */
+/** After this many election timeouts without a hand-over, earlier ones are forgotten. */
 const calmTimeouts = 300;
 
 export interface SlowLeaderNode {

@@ -24,7 +24,7 @@ export interface ToldTime {
   readonly wallClockMs: number;
 }
 
-/** The wall clock has gone so much further than the monotonic one, milliseconds. */
+/** The wall clock has gone this much further than the monotonic one, milliseconds. */
 const suspendedMsMin = 100;
 /** Sources that lie no further apart are equally good, milliseconds. */
 const sameAgeMs = 3_000;
@@ -152,14 +152,14 @@ export class DataClock {
     this.#known = { clockMs, atMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
   }
 
-  /** Or somebody has set the wall clock: then others tell the same time as this member. */
+  /** Also true if the wall clock was set, which is harmless: others then report the same time. */
   get #wasSuspended(): boolean {
     const { atMs, wallMs } = this.#known as KnownTime;
     const passedMs = this.#clock.monotonicMs() - atMs;
     return this.#clock.wallMs() - wallMs - passedMs > suspendedMsMin;
   }
 
-  /** For the other members. */
+  /** What this member reports to the others. */
   get told(): ToldTime & { readonly timeSource: TimeSource } {
     return {
       dataClockMs: this.isKnown ? Math.floor(this.nowMs) : 0,

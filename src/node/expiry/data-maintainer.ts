@@ -68,7 +68,7 @@ const retryMs = 1_000;
 const holdMs = 5_000;
 /** How often members compare their clocks, milliseconds. */
 const compareEveryMs = 1_000;
-/** With a negative offset a restart loses the time since the last entry: so much at most. */
+/** With a negative offset a restart loses the time since the last entry: this much at most. */
 const unloggedMsMax = 60_000;
 
 export interface DataMaintainerNode extends TimeExchangeNode {
@@ -110,7 +110,7 @@ export class DataMaintainer {
   readonly time: DataClock;
   readonly exchange: TimeExchange;
   #comparedAtMs = Number.NEGATIVE_INFINITY;
-  /** The same by the clock that goes on while a machine is suspended. */
+  /** The same by the clock that continues while a machine is suspended. */
   #comparedWallMs = Number.POSITIVE_INFINITY;
   /** Entries arrive without delay, so their time is current. */
   #isInSync = false;
@@ -124,7 +124,7 @@ export class DataMaintainer {
   #timer: Timer | undefined;
   #timerMs = Number.POSITIVE_INFINITY;
   #isStopped = false;
-  /** Nothing is looked for until then. */
+  /** No check runs until then. */
   #pausedUntilMs = 0;
   /** Keys were chosen that may still be there until then: what they free is not counted yet. */
   #evictsUntilMs = 0;
@@ -163,7 +163,7 @@ export class DataMaintainer {
     return Math.max(this.nowMs, this.#executedMs);
   }
 
-  /** To be called before the leader appends commands to its log. */
+  /** Must be called before the leader appends commands to its log. */
   beforeCommands(commands: readonly Uint8Array[]): void {
     const operations = commands.filter(isOperation);
     const isOnData = operations.length > 0 || commands.some(isDataSettings);
@@ -189,7 +189,7 @@ export class DataMaintainer {
       const isKnown = this.#node.isCaughtUp();
       return !isKnown || (nextExpiryMs(this.#node.state().data) ?? Infinity) <= this.nowMs;
     } catch {
-      // `#look` loads what is not in memory, and reports what is wrong.
+      // `#check` loads what is not in memory, and reports what is wrong.
       return true;
     }
   }
@@ -223,7 +223,7 @@ export class DataMaintainer {
     }
   }
 
-  /** Not in a cluster that only etcd's clients use. */
+  /** False in a cluster that only etcd's clients use. */
   get #comparesClocks(): boolean {
     return this.time.stored.clockMs > 0 && !this.#isStopped;
   }
@@ -270,7 +270,7 @@ export class DataMaintainer {
     const { time } = this;
     this.#detectProcessPause();
     if (!time.isKnown && term === this.#appendedTerm) {
-      // The state has made a time of this member's guess.
+      // The state has adopted this member's estimate.
       time.follow(time.entryMs + clockMs - toldMs, result);
       if (clockMs !== toldMs) {
         this.#toldMs = Number.NEGATIVE_INFINITY;
@@ -356,12 +356,12 @@ export class DataMaintainer {
     this.#timerMs = atMs;
     this.#timer = this.#clock.after(atMs - nowMs, () => {
       this.#timerMs = Number.POSITIVE_INFINITY;
-      void this.#look();
+      void this.#check();
     });
   }
 
   /** Never rejects. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const isEvicting = this.#clock.monotonicMs() < this.#evictsUntilMs;
     const search = isEvicting ? undefined : this.#eviction.search(this.#node.state().data);
     try {
@@ -392,7 +392,7 @@ export class DataMaintainer {
       if (isAppended && isEvictionDue) {
         this.#evictsUntilMs = this.#clock.monotonicMs() + retryMs;
       }
-      // Nobody tells here of a command that is refused when it is applied.
+      // A command that is refused when it is applied gives no result here.
       this.#checkAfter(isAppended ? retryMs : checkDelayMs);
       return;
     }

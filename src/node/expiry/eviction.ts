@@ -11,7 +11,7 @@ import type { DataLimits } from "./data-limits.ts";
 import type { KeyReads } from "./key-reads.ts";
 import { removedAtOnce } from "../loading/batch-size.ts";
 
-/** What is kept free: a share of the limit, and so many bytes at most. */
+/** What is kept free: a share of the limit, and this many bytes at most. */
 const reserveShare = 0.1;
 const reserveBytesMax = 128 * 1024 * 1024;
 /** How much more than that is freed at a time, so that not every write evicts something. */

@@ -64,7 +64,7 @@ export class ExpiryService {
     this.#readSettings();
   }
 
-  /** To be called several times a second. */
+  /** Must be called several times a second. */
   tick(nowMs: number): void {
     this.maintainer.tick(nowMs);
     this.usage.tick(nowMs);

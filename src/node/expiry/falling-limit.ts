@@ -10,7 +10,7 @@ export class FallingLimit {
   bytesMax = 0;
   #sizeBytes = 0;
 
-  /** To be called after each change of the data. `targetBytes` is the limit that was set. */
+  /** Must be called after each change of the data. `targetBytes` is the limit that was set. */
   follow(sizeBytes: number, targetBytes: number, hasEvicted: boolean): void {
     const beforeBytes = this.#sizeBytes;
     this.#sizeBytes = sizeBytes;

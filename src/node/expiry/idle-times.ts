@@ -20,7 +20,7 @@ export class IdleTimes {
     this.#sinceMs = nowMs;
   }
 
-  /** To be called several times a second. */
+  /** Must be called several times a second. */
   tick(nowMs: number): void {
     this.#nowSeconds = Math.floor((nowMs - this.#sinceMs) / 1_000);
   }

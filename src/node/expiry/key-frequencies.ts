@@ -51,7 +51,7 @@ export class KeyFrequencies {
     cells[second] = Math.max(count, cells[second] as number);
   }
 
-  /** To be called several times a second, with monotonic milliseconds. */
+  /** Must be called several times a second, with monotonic milliseconds. */
   tick(nowMs: number): void {
     const rounds = Math.min(1, (nowMs - (this.#agedAtMs ?? nowMs)) / roundMs);
     this.#agedAtMs = nowMs;

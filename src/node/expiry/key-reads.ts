@@ -11,7 +11,7 @@
 import { DecodeError, readU32, writeU32 } from "../../base/index.ts";
 import type { KeyFrequencies } from "./key-frequencies.ts";
 
-/** Two tables of so many cells, 4 bytes each. */
+/** Two tables of this many cells, 4 bytes each. */
 const cellBits = 20;
 const cellMask = 2 ** cellBits - 1;
 /** Keys in one report. */
@@ -62,7 +62,7 @@ export class KeyReads {
     }
   }
 
-  /** Returns the mark that it had. */
+  /** Returns the key's previous timestamp. */
   #mark(hash: number): number {
     const { first, second } = this.#cells;
     let at = this.#revision() - this.#since;

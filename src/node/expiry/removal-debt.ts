@@ -9,7 +9,7 @@ import type { DataStoreResult } from "../../state/apply/index.ts";
 import type { Clock } from "../../base/index.ts";
 import type { ValueStore } from "../../state/mvcc/contract.ts";
 
-/** So many bytes count as one more record. */
+/** This many bytes count as one more record. */
 const recordBytes = 8 * 1024;
 /** More is removed than added, so that a backlog ends. */
 const addedWeight = 1.25;

@@ -8,9 +8,9 @@
 
 import type { Clock, Timer } from "../../base/index.ts";
 
-/** No key has gone for so long before that entry, and after it: nobody waits any more. */
+/** Waiting ends if no key is removed for this long before the probe entry, and again after it. */
 const idleTimeoutMs = 1_000;
-/** Nobody begins to wait for so long after that. */
+/** For this long after that, writes fail without waiting. */
 const failFastMs = 5_000;
 
 interface WaitingWrite {
@@ -23,7 +23,7 @@ export class SpaceQueue {
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
   readonly #probeLog: () => Promise<unknown>;
   #waiting: WaitingWrite[] = [];
-  /** Stays while the probe that it has sent is of interest. */
+  /** Also identifies the current probe: the result of an older one is ignored. */
   #timer: Timer | undefined;
   #failFastUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -33,7 +33,7 @@ export class SpaceQueue {
     this.#probeLog = probeLog;
   }
 
-  /** Nobody should wait now. */
+  /** Waiting was futile a moment ago, so writes should fail at once. */
   get failsFast(): boolean {
     return this.#clock.monotonicMs() < this.#failFastUntilMs;
   }
@@ -86,7 +86,7 @@ export class SpaceQueue {
       }
     } catch (error) {
       if (this.#timer === timer) {
-        // Those that came later have not had their time yet.
+        // Writes that came after the probe have not waited long enough yet.
         this.#waiting.splice(0, count).forEach(({ fail }) => fail(error));
         if (this.#waiting.length > 0) {
           this.#restartTimer();

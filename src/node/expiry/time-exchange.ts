@@ -16,9 +16,9 @@ import { TimeAnswer } from "../../wire/index.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import type { DataClock } from "./data-clock.ts";
 
-/** An answer counts for so long after it was asked for. */
+/** An answer counts for this long after it was asked for. */
 const validMs = 3_000;
-/** By so much the leader's clock is taken to be faster than this member's, at most. */
+/** By this much the leader's clock is taken to be faster than this member's, at most. */
 const driftMax = 0.001;
 
 export interface TimeExchangeNode {

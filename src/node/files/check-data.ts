@@ -17,7 +17,7 @@ import type { OpenedState, ReplicatedState } from "../apply/replicated-state.ts"
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
 const keysAtOnce = 1_000;
-/** Rows that do not hold are named one by one up to so many. */
+/** At most this many damaged rows are reported. */
 const damageMax = 20;
 
 export interface CheckOptions {

@@ -26,7 +26,7 @@ export interface OfflineHashOptions {
 
 /**
  * HashKV of a data directory, which is not changed, or of a snapshot, of etcd or Quorate. Throws
- * StorageError or DecodeError in words for an operator.
+ * StorageError or DecodeError with a message for the operator.
  */
 export async function hashOffline(path: string, options: OfflineHashOptions): Promise<HashResult> {
   return (await stat(path)).isDirectory()

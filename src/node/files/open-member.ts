@@ -36,7 +36,7 @@ export interface Founding {
   readonly token: string;
   /** Whether the cluster begins now or a running one is joined. */
   readonly state: "new" | "existing";
-  /** Make a cluster of this member alone; for when the quorum is lost for good. */
+  /** Make a cluster of this member alone; for when the quorum is lost permanently. */
   readonly forceNewCluster: boolean;
   /** How the members of a running cluster are reached; TCP unless told. */
   readonly transport?: PeerTransport | undefined;
@@ -62,7 +62,7 @@ export interface OpenedMember {
 
 /**
  * Opens what is on the disk, after making it from `founding` if there is nothing. Throws
- * StorageError, in words for the operator, when it is in use, foreign or not to be trusted.
+ * StorageError, with a message for the operator, when it is in use, foreign or not to be trusted.
  */
 export async function openMember(
   place: MemberDisk,
@@ -82,7 +82,7 @@ export async function openMember(
     checkPosition(place.name, disk, opened);
     refuseUnmigratedLog(opened, disk.recovered.entries);
     const urlAdvice = adviceOnUrls(opened.state.membership.member(memberId), name, founding);
-    // Without data there is nothing to go on with alone: a first start is like any other.
+    // Without data there is nothing to continue with alone: a first start is like any other.
     if (founding.forceNewCluster && !isFirstStart) {
       if (opened.state.membership.isRemoved(memberId)) {
         throw new StorageError(

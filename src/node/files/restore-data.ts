@@ -10,7 +10,7 @@ import { openStore } from "../apply/open-store.ts";
 import type { OriginHash } from "./origin-hash.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
-/** Changes are handed to the engine when they are so many, bytes. */
+/** Changes are handed to the engine when they are this many, bytes. */
 const batchBytes = 4 * 1024 * 1024;
 
 export async function restoreData(
@@ -41,7 +41,7 @@ export async function restoreData(
   if (isEmpty) {
     return;
   }
-  // No command is under way in a cluster that has not started.
+  // No command is in progress in a cluster that has not started.
   await loading(engine, store, () =>
     store.transact((transaction) =>
       new KeySpace(transaction, transaction).clear(transientDatabase),

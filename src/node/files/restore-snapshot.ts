@@ -36,7 +36,7 @@ import { foundingIndex } from "../peers/introductions.ts";
 import { loading } from "../loading/loading.ts";
 import { foundingRecords } from "../apply/replicated-state.ts";
 
-/** Changes are handed to the engine when they are so many, bytes. */
+/** Changes are handed to the engine when they are this many, bytes. */
 const batchBytes = 4 * 1024 * 1024;
 const leasesPerBatch = 5_000;
 const leaseTtlSecondsMax = 9_000_000_000;

@@ -24,7 +24,7 @@ import type { ComparedStore } from "./compared-stores.ts";
 
 /** How often a check is made again for a member that did not answer. */
 const attemptsMax = 5;
-/** A check that took longer than this is followed by a pause of so many times its duration. */
+/** A check that took longer than this is followed by a pause of this many times its duration. */
 const quickMs = 1_000;
 const pauseFactor = 20;
 

@@ -21,7 +21,7 @@ export interface HashExchangeNode {
   readonly self: MemberId;
   /** Of the store that is compared. */
   revision(): Revision;
-  /** Slowly, so that nobody notices. */
+  /** Computes it at low priority. */
   hash(revision: Revision): Promise<HashResult>;
 }
 
@@ -125,7 +125,7 @@ export class HashExchange {
         ? Promise.resolve(this.answer(call))
         : this.#network.request(to, this.#kind, call, askTimeoutMs);
     while (!this.#stopped && wanted() && this.#clock.monotonicMs() < endMs) {
-      // Who does not answer, or not in a way that is understood, cannot be compared.
+      // A member without a valid answer cannot be compared.
       const answer = await request()
         .then(decodeHashAnswer)
         .catch(() => "failed" as const);

@@ -8,7 +8,7 @@ import type { Clock, Timer } from "../../base/index.ts";
 import type { Engine } from "../../storage/engine/engine.ts";
 import { DanglingRowError } from "../../storage/index.ts";
 
-/** A pass is to take about so long, milliseconds. */
+/** A pass is to take about this long, milliseconds. */
 const passMs = 12 * 3_600_000;
 const stepMs = 1_000;
 const rowsMin = 8;

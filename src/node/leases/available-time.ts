@@ -4,8 +4,8 @@
 // machine that has no time for it. While another member says that it is busy, it passes slowly,
 // since renewals of that one's clients wait there.
 //
-// It never stops for good, so a lease that nobody renews ends under any load: where stalls follow
-// each other, each tick of the event loop between them is a chance to renew, and counts.
+// It never stops permanently, so a lease that nobody renews ends under any load: where stalls
+// follow each other, each tick of the event loop between them is a chance to renew, and counts.
 
 import type { Clock } from "../../base/index.ts";
 

@@ -106,7 +106,7 @@ export class LeaseService {
   }
 
   /**
-   * The lessor begins to measure once everything of earlier terms is applied here, which a
+   * The lessor starts its timers once everything of earlier terms is applied here, which a
    * ReadIndex round shows: renewals that the leader before acknowledged may stand there.
    */
   #promote(term: Term): void {

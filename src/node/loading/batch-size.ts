@@ -6,7 +6,7 @@ import { removedBytesMax } from "../../state/keyspace/index.ts";
 
 const batchBytesMax = 4 * 1024 * 1024;
 
-/** Of the first `keysMax` keys of `range` so many as fit, or one. Throws MissingRecords. */
+/** How many of the first `keysMax` keys of `range` fit; at least one. Throws MissingRecords. */
 export function keysInPiece(
   store: Pick<Store, "rangeSizeBytes">,
   range: KeyRange,
@@ -19,7 +19,7 @@ export function keysInPiece(
   return keys;
 }
 
-/** So many records of average size, at least one: to remove a record it may have to be read. */
+/** How many records of average size fit, at least one. Removing a record may have to read it. */
 export function removedAtOnce(
   { liveBytes, keyCount }: Pick<ValueStore, "liveBytes" | "keyCount">,
   recordsMax: number,

@@ -13,7 +13,7 @@ import type { WorkingSet } from "./working-sets.ts";
 
 /** Shared batches in flight: the results of one are used while the other is read. */
 const sharedBatchesMax = 2;
-/** A batch with so many records takes no further loads: all of them wait for the last record. */
+/** A batch with this many records takes no further loads: all of them wait for the last record. */
 const sharedRecordsMax = 128;
 
 interface LoadedRecord {
@@ -72,7 +72,7 @@ export class RecordLoader {
     return this.#reads.values().next().value;
   }
 
-  /** To be called in the tick in which the records were missed. */
+  /** Must be called in the tick in which the records were missed. */
   async load(missing: MissingRecords, mayShare: boolean, workingSet?: WorkingSet): Promise<void> {
     const isShared = mayShare && !missing.isRepeated;
     const batch = isShared ? this.#openBatch() : this.#newBatch(missing.isRepeated);

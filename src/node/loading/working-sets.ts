@@ -26,7 +26,7 @@ export class WorkingSets {
   #wideReads = 0;
   readonly #waiting = new Set<() => void>();
 
-  /** Undefined when a wide read may go on now. `endWideRead` must follow. */
+  /** Undefined when a wide read may continue now. `endWideRead` must follow. */
   beginWideRead(): Promise<void> | undefined {
     if (this.#wideReads < wideReadsMax) {
       this.#wideReads++;

@@ -8,7 +8,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { Environment } from "../environment.ts";
 
 /**
- * The pause between steps, milliseconds; 0 lets other events run and goes on. With an object the
+ * The pause between steps, milliseconds; 0 lets other events run and continues. With an object the
  * work takes the time that others leave (idle-scheduler.ts). While its `mustYield` is true, the
  * member counts as busy even if it looks idle.
  */
@@ -48,7 +48,7 @@ export class BackgroundTask {
     this.#idle = new IdleScheduler(options.clock);
   }
 
-  /** There may be work: begins unless it is under way. */
+  /** There may be work: begins unless it is in progress. */
   wake(): void {
     if (!this.#active && !this.#stopped) {
       this.#active = true;
@@ -66,7 +66,8 @@ export class BackgroundTask {
   }
 
   /**
-   * Resolves when no step is left, or `isDone` holds after a step; at once when none is under way.
+   * Resolves when no step is left, or `isDone` holds after a step; at once when none is in
+   * progress.
    */
   whenIdle(isDone?: () => boolean): Promise<void> {
     return this.#active

@@ -11,7 +11,7 @@ export function electionTicksOf(config: NodeConfig): number {
   return Math.max(2, Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs));
 }
 
-/** A timer may fire early by so much, milliseconds. */
+/** A timer may fire early by this much, milliseconds. */
 const timerSlackMs = 1;
 
 /** The least time between two ticks. */
@@ -51,8 +51,8 @@ export class ElectionPromise {
   }
 
   /**
-   * Writes the promise down if it is not the one on the disk. A longer one of an earlier start must
-   * have passed before. Resolves with whether there is something else to tell.
+   * Persists the promise if it is not the one on the disk. A longer one of an earlier start must
+   * have passed before. Resolves with whether there is a new promise to announce.
    */
   async tick(nowMs: number): Promise<boolean> {
     const writtenMs = this.#incarnations.promiseMs;

@@ -14,9 +14,11 @@ import type { Clock, Timer } from "../../base/index.ts";
 const busyMs = 0.2;
 const shareMin = 1 / 20;
 const shareMax = 1 / 2;
-/** The share grows by `shareMin` each time that the work has gone on for so long, milliseconds. */
+/**
+ * The share grows by `shareMin` each time that the work has gone on for this long, milliseconds.
+ */
 const growMs = 5_000;
-/** Without a step for so long the work was done, milliseconds, even if it was not told so. */
+/** Without a step for this long the work was done, milliseconds, even if it was not told so. */
 const forgetMs = 2_000;
 
 export class IdleScheduler {
@@ -42,7 +44,7 @@ export class IdleScheduler {
     clock.soon(() => {
       const othersMs = clock.monotonicMs() - endedMs;
       const isBusy = othersMs > busyMs;
-      // Once may be chance: the system, too, lets a process wait.
+      // A single delay may come from the operating system's scheduler.
       const yields = mustYield || (isBusy && this.#wasBusy);
       const dueMs = yields ? workMs / this.#share - workMs - othersMs : 0;
       const pauseMs = Math.min(dueMs, pauseMsMax());

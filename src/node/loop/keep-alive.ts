@@ -1,7 +1,7 @@
 // Keeps the leadership in place while a member is busy, or a large command is sent.
 //
 // A busy member sends and answers no heartbeats. Its busy signals (peer/busy-signals.ts) stand for
-// them. A command of the log also calls `onWork` now and then, from where a leader tells what is
+// them. A command of the log also calls `onWork` periodically, from where a leader tells what is
 // committed, so that the followers apply the command at the same time, and not after it. Members
 // below feature level 32 have only that.
 //
@@ -21,7 +21,7 @@ export interface KeptMember {
   status(): KeptStatus;
   /** Without waiting for the end of the event loop's tick. */
   sendAtOnce(messages: readonly Message[]): void;
-  /** As if it had come. */
+  /** Steps Raft as if the message had arrived. */
   step(message: Message): void;
 }
 
@@ -66,7 +66,7 @@ export class KeepAlive {
   };
 }
 
-/** Who would miss the heartbeats of this member, or its answers to them. */
+/** The members that would miss the heartbeats of this member, or its answers to them. */
 export function listenersOf(status: KeptStatus): MemberId[] {
   return signsOfLife(status).map(({ to }) => to);
 }

@@ -40,7 +40,7 @@ export interface RaftDriverHooks {
   send(message: Message): void;
   /** What was sent leaves now, and not at the end of the event loop's tick. */
   flush(): void;
-  /** The loop runs. These members are to be told when it is busy. */
+  /** The loop is responsive. These members get busy signals when it is not. */
   onAlive(listeners: readonly MemberId[]): void;
   /** Committed and durable here, in order. */
   onCommitted(entries: readonly Entry[]): void;
@@ -237,7 +237,7 @@ export class RaftDriver {
     }
   };
 
-  /** No more pumps; resolves when the write under way has ended. */
+  /** No more pumps; resolves when the write in progress has ended. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#writing;

@@ -137,7 +137,7 @@ export class FeatureAgreement implements FeatureLevels {
   }
 
   async #agree(level: number): Promise<void> {
-    // What is under way may be a lower level.
+    // What is in progress may be a lower level.
     while (this.level < level) {
       this.#raising ??= this.#raise(level).finally(() => {
         this.#raising = undefined;

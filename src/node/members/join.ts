@@ -24,8 +24,8 @@ export interface RunningCluster {
 }
 
 /**
- * Asks the members at `peerUrls` in turn. Throws StorageError, in words for the operator, when
- * none answers or none knows this member.
+ * Asks the members at `peerUrls` in turn. Throws StorageError, with a message for the operator,
+ * when none answers or none knows this member.
  */
 export async function findCluster(
   peerUrls: readonly string[],

@@ -130,7 +130,7 @@ export class Leadership {
     return best;
   }
 
-  /** What `judge` first makes of the leader and of links that break; undefined when it is late. */
+  /** The first result of `judge` for a new leader or a broken link; undefined after `withinMs`. */
   #verdict<T>(
     judge: (leader: MemberId, unreachable: MemberId) => T | undefined,
     withinMs: number,

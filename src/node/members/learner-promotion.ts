@@ -11,7 +11,7 @@ import type { RaftStatus } from "../../raft/index.ts";
 import type { Member } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 
-/** Entries that a learner may be behind; those under way to it are not counted as held. */
+/** Entries that a learner may be behind; those in progress to it are not counted as held. */
 const lagEntriesMax = 5_000;
 /** After a refusal, milliseconds. */
 const retryMs = 2_000;

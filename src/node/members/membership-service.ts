@@ -70,7 +70,7 @@ export class MembershipService {
   readonly #node: MembershipServiceNode;
   readonly #leader: LeaderCalls;
   readonly #clock: Clock;
-  /** The last change under way; the next waits for it. */
+  /** The last change in progress; the next waits for it. */
   #last: Promise<unknown> = Promise.resolve();
   /** Resolves with the next change that is applied here. */
   #nextChange = Promise.withResolvers<void>();

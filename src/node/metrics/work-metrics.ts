@@ -92,7 +92,7 @@ export class WorkMetrics {
     }
   }
 
-  /** Runs one step of compaction; `pending` says whether one is under way. */
+  /** Runs one step of compaction; `pending` says whether one is in progress. */
   compactionStep(clock: Clock, step: () => boolean, pending: () => boolean): boolean {
     const startedMs = clock.monotonicMs();
     if (pending()) {

@@ -46,7 +46,7 @@ export interface IntroductionsNode {
   isRemoved(id: MemberId): boolean;
   /** As RaftCore.introduced. */
   introduced(from: MemberId, promiseMs: number, saysThatItFollows: boolean): void;
-  /** This member cannot go on, as when what was seen of others cannot be written down. */
+  /** This member cannot continue, as when what was seen of others cannot be written down. */
   onFatal(error: unknown): void;
 }
 
@@ -123,7 +123,7 @@ export class Introductions {
   }
 
   /**
-   * To be called before `from` is asked to introduce itself. The judge resolves when what `from`
+   * Must be called before `from` is asked to introduce itself. The judge resolves when what `from`
    * says is remembered durably, or with the reason why `from` is refused. It rejects with
    * DecodeError.
    */

@@ -13,8 +13,8 @@ import type { Parts } from "../parts.ts";
 const retryMs = 50;
 const forwardTimeoutMs = 5_000;
 
-/** Failures that end when there is a leader and every member knows it. */
-const passing: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+/** Transient errors: they end once there is a leader and every member knows it. */
+const transientCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "noLeader",
   "notLeader",
   "leaderChanged",
@@ -26,9 +26,9 @@ const passing: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 export interface LeaderCallsNode {
   isLeader(): boolean;
   leader(): MemberId;
-  /** When a request that comes in now is given up. */
+  /** The deadline of a request that arrives now. */
   deadlineMs(): number;
-  /** Calls with this deadline or an earlier one are given up now. */
+  /** Calls with this deadline or an earlier one have timed out. */
   overdueMs(): number;
   /** This member has stopped, or is about to. */
   isOver(): boolean;
@@ -48,7 +48,7 @@ export function leaderCallsNode(parts: LeaderCallsParts): LeaderCallsNode {
 }
 
 export interface LeaderCall<T> {
-  /** Answers the call where this member leads. */
+  /** Answers the call locally, if this member leads. */
   here(): T | Promise<T>;
   /** What the call is to another member, and how that one's answer is read. */
   readonly kind: number;
@@ -86,21 +86,21 @@ export class LeaderCalls {
     }
   }
 
-  /** Rejects with a failure that does not pass, or with the last one at the time limit. */
+  /** Rejects with an error that is not transient, or with the last one at the time limit. */
   async ask<T>(call: LeaderCall<T>): Promise<T> {
     const deadlineMs = this.#node.deadlineMs();
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#askOnce(call);
       } catch (error) {
-        const passes = error instanceof QuorateError && passing.has(error.code);
-        if (passes || attempt > 1) {
+        const isTransient = error instanceof QuorateError && transientCodes.has(error.code);
+        if (isTransient || attempt > 1) {
           const earlier = await call.earlierResult?.(deadlineMs);
           if (earlier !== undefined) {
             return earlier;
           }
         }
-        if (!passes || this.#node.isOver() || this.#node.overdueMs() >= deadlineMs) {
+        if (!isTransient || this.#node.isOver() || this.#node.overdueMs() >= deadlineMs) {
           throw error;
         }
       }

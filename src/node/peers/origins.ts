@@ -30,7 +30,7 @@ export class Origins {
     this.#logger = logger;
   }
 
-  /** `peer` has told its origin. Whether it may be heard. */
+  /** `peer` has told its origin. Returns whether its messages are accepted. */
   accepts(peer: MemberId, origin: number): boolean {
     const own = this.#node.membership().origin;
     if (origin === own || origin === unknownOrigin || own === unknownOrigin) {
@@ -41,7 +41,7 @@ export class Origins {
     return false;
   }
 
-  /** Either side has noticed it. Stops this member if it is the odd one. */
+  /** Either side has noticed it. Stops this member if it is the one that differs. */
   differs(peer: MemberId): void {
     const { origin, confState } = this.#node.membership();
     const own = origin === emptyOrigin ? "no backup" : `backup ${origin.toString(16)}`;

@@ -54,7 +54,7 @@ const envelopeBytes = 25;
 const appendHeadBytes = envelopeBytes + 29;
 const entryHeadBytes = 13;
 
-/** What a slow link may give up: it is sent again, by raft or by whoever proposed. */
+/** Messages that a slow link may drop: Raft or the proposer sends them again. */
 const droppableKinds: ReadonlySet<Message["kind"]> = new Set([
   "appendRequest",
   "heartbeatRequest",

@@ -23,7 +23,7 @@ import { DataLostError, RemovedError } from "../members/member-errors.ts";
 import type { Introductions } from "./introductions.ts";
 import type { SnapshotExchange } from "../snapshots/snapshot-exchange.ts";
 
-/** What a copy of a disk that was made while the member ran may be older by, unnoticed. */
+/** A rollback of a member's disk by less than this can go unnoticed. */
 const introductionIntervalMsDefault = 60_000;
 const ownEntryBytesMax = 1024;
 
@@ -39,15 +39,15 @@ export interface PeerExchangeNode {
   arriving(from: MemberId): void;
   busy(from: MemberId): void;
   unreachable(to: MemberId): void;
-  /** Whether so many bytes of forwarded proposals would be taken. */
+  /** Whether this many bytes of forwarded proposals would be taken. */
   hasCapacityFor(bytes: number): boolean;
   /** Why apply could not read a command, if that is so. */
   faultOf(proposal: Uint8Array): DecodeError | undefined;
-  /** So many forwarded proposals cannot be read here. */
+  /** This many forwarded proposals cannot be read here. */
   proposalsRefused(count: number): void;
   isRemoved(id: MemberId): boolean;
   answer(kind: number, body: Uint8Array): Promise<Uint8Array>;
-  /** A peer says that this member may not go on, and why. */
+  /** A peer says that this member may not continue, and why. */
   refused(reason: Error): void;
 }
 
@@ -95,7 +95,7 @@ export class PeerExchange implements PeerHandlers {
   }
 
   /**
-   * Tells the others now and then how far this member's log has come, so that they notice when it
+   * Tells the others periodically how far this member's log has come, so that they notice when it
    * comes back with an older copy of its disk.
    */
   tick(nowMs: number): void {
@@ -199,7 +199,7 @@ export class PeerExchange implements PeerHandlers {
     const readable = proposals.filter((proposal) => {
       const fault = this.#node.faultOf(proposal);
       if (fault !== undefined && !this.#hasRefusedProposals) {
-        // Whoever sends one sends many.
+        // Logged once, since a peer that sends one sends many.
         this.#hasRefusedProposals = true;
         this.#logger.warn(
           { from: idToHex(from), err: fault },

@@ -11,7 +11,7 @@ const retryAfterMs = 1_000;
 /** A large command may still be on its way, and a second copy would hold up all else. */
 const slowLinkBytesPerMs = 2_500;
 
-/** Told of parts of a command while others are still to be executed. */
+/** Gets the result of each part of a command but the last. */
 export type OnPart = (result: CommandResult) => void;
 
 export interface Waiter {
@@ -40,7 +40,7 @@ export class PendingProposals {
   /** The highest sequence number that was answered, now and when `takeOverdue` was last called. */
   #answered = 0;
   #answeredBefore = 0;
-  /** When that was last seen to rise. */
+  /** When that number last rose. */
   #risenAtMs = 0;
 
   constructor(origin: bigint) {
@@ -62,7 +62,7 @@ export class PendingProposals {
   }
 
   /**
-   * Resolves when an entry with `sequence` is applied here, rejects when it is given up. `lastTerm`
+   * Resolves when an entry with `sequence` is applied here, rejects when it times out. `lastTerm`
    * is what the command says of itself, if it does.
    */
   wait(

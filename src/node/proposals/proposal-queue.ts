@@ -50,7 +50,7 @@ export interface ProposerCore {
   backlogMs(): number;
   /** As that of `ReadIndex`. */
   linearize(): Promise<void>;
-  /** So many commands are proposed again. */
+  /** This many commands are proposed again. */
   onRepeated(count: number): void;
 }
 
@@ -99,7 +99,7 @@ export class ProposalQueue {
       : this.#submit(kind, encoded, caller, deadlineMs, onPart);
   }
 
-  /** Other commands pass them meanwhile. */
+  /** Other commands overtake them meanwhile. */
   pauseOperations(until: Promise<void>): void {
     this.#window.pause(until);
   }
@@ -156,7 +156,7 @@ export class ProposalQueue {
   ): Promise<CommandResult> {
     const waitsInOverload =
       kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
-    // One is under way at a time. Refused, it would keep locks held until the overload ends.
+    // One is in progress at a time. Refused, it would keep locks held until the overload ends.
     const isExempt = kind === "leaseExpiry";
     if (!waitsInOverload && !isExempt && this.#core.isBehind()) {
       throw new QuorateError("tooManyRequests");
@@ -228,7 +228,8 @@ export class ProposalQueue {
 
   /** Called several times a second. */
   tick(nowMs: number): void {
-    // Without a leader nothing is tried again, and those who were given up would fill the queue.
+    // Without a leader nothing is tried again, and proposals that have timed out would fill the
+    // queue.
     this.#setParked(this.#parked.filter((each) => this.#isWaiting(each)));
     this.#proposeLost();
     const { role, term } = this.#core.status();
@@ -254,7 +255,7 @@ export class ProposalQueue {
     }
   }
 
-  /** What was valid up to a term that has passed. */
+  /** Retries the proposals whose last valid term has passed. */
   #proposeLost(): void {
     const lost = this.#offered().filter(({ lastTerm }) => lastTerm < this.#appliedTerm);
     if (lost.length > 0) {
@@ -276,7 +277,7 @@ export class ProposalQueue {
     return backlogMs > 0 && backlogMs < shortBacklogMsMax;
   }
 
-  /** False when it must wait. */
+  /** False if it must stay in the queue. */
   #offer(waiter: Waiter): boolean {
     if (waiter.waitsInOverload && this.#core.isBehind()) {
       return false;

@@ -110,7 +110,7 @@ export class Proposer {
     }
   }
 
-  /** To be called after each Raft round. */
+  /** Must be called after each Raft round. */
   observeTerm(term: Term): void {
     this.#former.follow(term, (this.queue.first ?? this.#parts.proposals.next) - 1);
   }

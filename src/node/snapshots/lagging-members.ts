@@ -9,7 +9,7 @@ import type { Logger, LogIndex, LogSlice, MemberId } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import type { LogArchive } from "../../storage/wal/wal-contract.ts";
 
-/** A byte of the log takes about so many times as long to apply as one of a snapshot. */
+/** A byte of the log takes about this many times as long to apply as one of a snapshot. */
 const replayCost = 8;
 /** Kept after a snapshot beyond the size of the store: even a small one takes time to install. */
 const recoveryBytesMin = 256 * 1024 * 1024;
@@ -46,7 +46,7 @@ export class LaggingMembers {
   /** Called several times a second. */
   tick(): void {
     const { progress, firstIndex, lastIndex } = this.#node.raft();
-    // Who has this is less than a tick behind, and needs only what is in memory.
+    // A member that has this index is less than a tick behind, and needs only what is in memory.
     const currentIndex = Math.max(this.#lastIndex, firstIndex - 1);
     for (const id of new Set([...this.#recovering.keys(), ...this.#reading])) {
       const match = progress.get(id)?.match;

@@ -116,7 +116,7 @@ export class SnapshotExchange {
     await this.discardUnwanted();
   }
 
-  /** Snapshots are here that nobody has taken. */
+  /** Snapshots have arrived and are not installed yet. */
   get hasReceived(): boolean {
     return this.#received.size > 0;
   }
@@ -128,7 +128,7 @@ export class SnapshotExchange {
     return state;
   }
 
-  /** Lets go of what the core will not ask for, or not any more. */
+  /** Discards the snapshots that Raft will not install. */
   async discardUnwanted(): Promise<void> {
     const { driver } = this.#core;
     const unwanted = [...this.#received].filter(([index]) => !driver.wantsSnapshot(index));

@@ -37,7 +37,7 @@ export interface ApplyOutcome {
   readonly result: CommandResult;
   /** What it wrote, by revision: for the watchers. */
   readonly commits: readonly Commit[];
-  /** Errors in the code of an operation, which is to be mended; see data-operation.ts. */
+  /** Errors in the code of an operation, which are bugs; see data-operation.ts. */
   readonly faults: readonly unknown[];
 }
 
@@ -65,8 +65,8 @@ class Commits implements CommitSink {
 }
 
 /**
- * An entry of which some parts are executed, and the next part. It belongs to the state: whoever
- * goes on from a copy of the state must go on there.
+ * An entry of which some parts are executed, and the next part. It belongs to the state: a member
+ * that starts from a copy of the state must resume there.
  */
 export interface BegunEntry {
   readonly index: LogIndex;
@@ -77,11 +77,12 @@ export interface BegunEntry {
 const unasked = { origin: 0n, sequence: 0 } as const;
 
 /**
- * `part` is that with which a state goes on whose first parts were executed elsewhere, or before.
+ * `part` is where to resume an entry whose first parts were executed elsewhere, or before a
+ * restart.
  */
 function commandIn(data: Uint8Array, part: number | undefined): RawCommand {
   const command = decodeRawCommand(data);
-  // Whoever waits for it was not told of the first parts, and would take others for them.
+  // Its proposer has not got the results of the first parts, and would mistake later ones for them.
   return part === undefined ? command : { ...command, ...unasked };
 }
 
@@ -103,7 +104,7 @@ export class Applier {
   readonly operations: readonly Operation[];
   readonly #parts: ReplicatedParts;
   readonly #table: CommandTable;
-  /** Commits of a command that was aborted to load records: it goes on where it stopped. */
+  /** Commits of a command that was aborted to load records: it continues where it stopped. */
   readonly #commits = new Commits();
   #paused: Paused | undefined;
   #begun: BegunEntry | undefined;

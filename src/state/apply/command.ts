@@ -80,7 +80,7 @@ export interface OperationResult<Value> {
   readonly value: Value;
   /** Where the operation continues in the next tick of the event loop; undefined at its end. */
   readonly next?: number | undefined;
-  /** It was executed so much later than the clock of the store tells. */
+  /** It was executed this much later than the clock of the store tells. */
   readonly clockAgeMs: number;
 }
 

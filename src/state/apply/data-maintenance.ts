@@ -23,7 +23,7 @@ import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, DryRunTransaction } from "./definition.ts";
 import { tryOut } from "./recording-transaction.ts";
 
-/** The date may be off by so much. Each correction changes what EXPIRETIME answers. */
+/** The date may be off by this much. Each correction changes what EXPIRETIME answers. */
 const dateToleranceMs = 100;
 
 export type DateBounds = Pick<DataMaintenance, "earliestMs" | "latestMs">;
@@ -57,7 +57,7 @@ export function isOfDataStore(result: CommandResult): result is DataStoreResult 
 
 /**
  * An unexpected error leaves out the part that has thrown it, as in a client's operation: every
- * member would meet with it.
+ * member would hit it.
  */
 export function maintainData(
   { data, features }: ReplicatedParts,

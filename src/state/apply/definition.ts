@@ -31,7 +31,7 @@ export interface Position {
   readonly term: Term;
   /** The first part that is to be executed; undefined for all. */
   readonly part?: number | undefined;
-  /** The leader took it so long after what the clock of the data store tells. */
+  /** The leader took it this long after what the clock of the data store tells. */
   readonly clockAgeMs: number;
   /** Of its caller; undefined where everything is permitted. */
   readonly rights?: CallerRights | undefined;

@@ -53,7 +53,7 @@ export class FeatureLevel {
 }
 
 /**
- * To be called with the request of each command that raises the level. Throws UnknownCommandError
+ * Must be called with the request of each command that raises the level. Throws UnknownCommandError
  * for a level that only later versions know.
  */
 export function checkLevelIsKnown(body: Uint8Array): void {

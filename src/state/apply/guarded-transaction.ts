@@ -47,12 +47,14 @@ export class GuardedTransaction implements DataTransaction {
     this.#inner = inner;
   }
 
-  /** The first error of the store, whatever the operation has made of it; undefined for none. */
+  /** The first error of the store, even if the operation has caught it; undefined for none. */
   get thrown(): unknown {
     return this.#thrown;
   }
 
-  /** To be called in the end: the operation may have caught an error that this member alone has. */
+  /**
+   * Must be called in the end: the operation may have caught an error that this member alone has.
+   */
   throwIfFailed(): void {
     if (this.#thrown !== undefined) {
       throw this.#thrown as Error;

@@ -62,7 +62,7 @@ export interface OperationParts {
 
 /** What an operation on the data store needs to know beside its request. */
 export interface OperationContext {
-  /** It is so much later than the clock of the store tells. */
+  /** It is this much later than the clock of the store tells. */
   readonly clockAgeMs: number;
   /** As in `RevisionBumps`; 0 if it is left out. */
   readonly casOffset?: number;

@@ -48,8 +48,8 @@ const noLimits: DryRunLimits = {
 };
 
 /**
- * For commands on the data store. Values that a dry run misses do not count as work, so it would go
- * on where the command itself is refused, and have all of them loaded.
+ * For commands on the data store. Values that a dry run misses do not count as work, so it would
+ * continue where the command itself is refused, and have all of them loaded.
  */
 export const dataDryRunLimits: DryRunLimits = { ...noLimits, missingBytesMax: 128 * 1024 * 1024 };
 
@@ -201,9 +201,9 @@ export class RecordingTransaction implements DryRunTransaction {
   }
 
   /**
-   * Who walks through a long range asks for one chunk after the other, and starts again when one
-   * was missing. So as much as was listed before is prefetched: then the number of rounds grows
-   * with the logarithm of the length.
+   * A scan of a long range asks for one chunk after the other, and starts again when one was
+   * missing. So as much as was listed before is prefetched: then the number of rounds grows with
+   * the logarithm of the length.
    */
   #list<T>(limit: number, list: (count: number) => readonly T[]): readonly T[] {
     const found = this.#try(() => list(this.#bounded(limit)), undefined);
@@ -249,7 +249,7 @@ export class RecordingTransaction implements DryRunTransaction {
   }
 }
 
-/** A read that names so many records was of a long range, and finds what it misses by itself. */
+/** A read that names this many records was of a long range, and finds what it misses by itself. */
 export const namedTogetherMin = 256;
 
 /**

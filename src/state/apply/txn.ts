@@ -44,7 +44,7 @@ export interface LeaseLookup {
 
 const noLeases: LeaseLookup = { has: () => false };
 
-/** Leaves a txn that must not happen. */
+/** Thrown to abort a txn. */
 class Refusal extends Error {
   readonly code: ErrorCode;
 
@@ -267,7 +267,7 @@ function putAlone(transaction: WriteTransaction, request: PutRequest): PutResult
   return putIn(transaction, request, (transaction.revision + 1) as Revision);
 }
 
-/** Hands on what a transaction changed, and returns what it came to. */
+/** Passes the commit of a transaction to the sink, and returns its value. */
 export function committed<T>({ value, commit }: Transacted<T>, commits: CommitSink): T {
   if (commit !== undefined) {
     commits.push(commit);

@@ -29,7 +29,7 @@ export interface AuthReader {
    * each key.
    */
   checkWriteAll(caller: Caller | undefined, hasKeyIn: HasKeyIn): Refusal;
-  /** Whether the caller is somebody. */
+  /** Whether the caller is authenticated. */
   checkLogin(caller: Caller | undefined): Refusal;
   /** Whether the caller holds the root role. */
   checkRoot(caller: Caller | undefined): Refusal;

@@ -162,7 +162,7 @@ export class AuthStore implements AuthReader {
     return isPermitted ? undefined : "permissionDenied";
   }
 
-  /** What a caller who is not the cluster may do, or why nothing. */
+  /** The permissions of a caller other than `system`, or why it has none. */
   #permissionsNow(caller: Caller | undefined): Permissions | ErrorCode {
     if (caller === undefined || caller.authRevision === 0) {
       return "userEmpty";
@@ -419,7 +419,7 @@ export class AuthStore implements AuthReader {
     this.#changed();
   }
 
-  /** Goes on at a later revision, at which no token that was signed before is valid. */
+  /** Continues at a later revision, at which no token that was signed before is valid. */
   skipTo(revision: number): void {
     this.#revision = revision - 1;
     this.#changed();

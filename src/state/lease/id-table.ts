@@ -5,7 +5,7 @@ import type { LeaseId } from "../../base/index.ts";
 import { Column } from "./column.ts";
 
 const slotsMin = 16;
-/** So many stay when all rows are removed. */
+/** This many stay when all rows are removed. */
 const keptSlotsMax = 16_384;
 
 /** To take ids apart: both halves of the number in `whole`. */

@@ -27,7 +27,7 @@ export interface Checkpoint {
   readonly remainingTtlSeconds: number;
 }
 
-/** Its time is measured. Not so yet for leases from before the promotion that nobody asked for. */
+/** Its timer runs. Leases from before the promotion are started lazily. */
 const isRunning = 1;
 /** Handed out as expired: no renewal can save it any more. */
 const isExpired = 2;
@@ -79,8 +79,8 @@ export class LeaseClock {
   readonly #heldUntilMs = new Map<LeaseId, number>();
 
   /**
-   * Takes up the leases of `table` in chunks: so many that one walk would hold up heartbeats are
-   * possible. A lease not taken up yet has its deadline all the same, counted from the promotion;
+   * Takes up the leases of `table` in chunks: there may be so many that one pass would delay
+   * heartbeats. A lease not taken up yet has its deadline all the same, counted from the promotion;
    * it only is not looked at, which is late, never early.
    */
   constructor(

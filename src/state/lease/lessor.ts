@@ -12,7 +12,7 @@ import { LeaseTable } from "./lease-table.ts";
 import type { Lease } from "./lease-table.ts";
 
 export interface LessorOptions {
-  /** A lease of whatever TTL is checkpointed when it goes unrenewed for so long, seconds. */
+  /** A lease of whatever TTL is checkpointed when it goes unrenewed for this long, seconds. */
   readonly checkpointIntervalSeconds: number;
 }
 

@@ -16,7 +16,7 @@ export type * from "./backup/export-contract.ts";
 
 /**
  * Thrown by reads and writes: load `keys` from the engine, call `load`, run again. Without keys:
- * wait until the transaction under way has ended.
+ * wait until the transaction in progress has ended.
  */
 export class MissingRecords extends StacklessError {
   override name = "MissingRecords";
@@ -102,7 +102,7 @@ export interface RangeQuery extends KeyRange {
   readonly minCreateRevision: number;
   readonly maxCreateRevision: number;
   /**
-   * Stop behind pairs of about so many bytes, one at least; `more` is then true. Of effect only
+   * Stop behind pairs of about this many bytes, one at least; `more` is then true. Of effect only
    * where pairs are returned in key order and not filtered. It may stop sooner at an old revision.
    * Absent = no bound.
    */
@@ -110,8 +110,9 @@ export interface RangeQuery extends KeyRange {
   /** `count` is not asked for and 0. Of effect where `sizeBytesMax` is. */
   readonly uncounted?: boolean;
   /**
-   * Look at so many pages to count keys of the past, one at least; `countedTo` then says where to
-   * go on. Of effect where `sizeBytesMax` is, and where keys are only counted. Absent = no bound.
+   * Look at this many pages to count keys of the past, one at least; `countedTo` then says where to
+   * continue. Of effect where `sizeBytesMax` is, and where keys are only counted. Absent = no
+   * bound.
    */
   readonly countPagesMax?: number;
 }
@@ -184,7 +185,7 @@ export interface ReadAhead {
   noteError(error: unknown): void;
 }
 
-/** Is shown a row: where key and value lie. The bytes are good only until it returns. */
+/** Called with the location of a row's key and value. The bytes are valid only until it returns. */
 export type RowVisitor = (
   key: Uint8Array,
   keyStart: number,
@@ -194,7 +195,9 @@ export type RowVisitor = (
   valueEnd: number,
 ) => void;
 
-/** Begins values that go on with a number of 8 bytes. The store tells it without reading them. */
+/**
+ * Begins values that continue with a number of 8 bytes. The store tells it without reading them.
+ */
 export const numberMark = 0x10;
 
 /**
@@ -219,7 +222,7 @@ export interface ValueReader {
   isUnchangedSince(key: Uint8Array, revision: number): boolean;
   /** How many keys the range has, without reading them. */
   count(start: Uint8Array, end: Uint8Array): number;
-  /** The key that `rank` others of the range stand before, or undefined. */
+  /** The key at `rank` in the range, or undefined. */
   keyAt(start: Uint8Array, end: Uint8Array, rank: number): Uint8Array | undefined;
   /** The first rows of the range, or the last ones backwards. */
   rows(
@@ -240,8 +243,8 @@ export interface ValueReader {
   /** Finds the rows that have a value. Costs little in pages that were searched before. */
   search(query: SearchQuery): SearchResult;
   /**
-   * Shows the rows, and makes nothing of them: the cheapest way through very many. Values are read
-   * if `wantsValues`.
+   * Visits the rows without allocating anything for them: the cheapest way through very many.
+   * Values are read if `wantsValues`.
    */
   readonly visit?:
     | ((
@@ -284,7 +287,7 @@ export interface SearchQuery extends Omit<RowQuery, "wantsValues"> {
   /** It ends with the row at which the values have more bytes. */
   readonly bytesMax: number;
   readonly wantsKeys: boolean;
-  /** It pauses after reading about so many. That depends on caches, so it is not for the log. */
+  /** It pauses after reading about this many. That depends on caches, so it is not for the log. */
   readonly stepRows: number | undefined;
 }
 
@@ -303,7 +306,7 @@ export interface SearchResult {
 export interface PinnedReader extends DataReader {
   /** As `visit`, with memory and steps that are bounded however many rows there are. */
   visitInSteps(query: RowQuery, visitor: RowVisitor): ReadSteps<void>;
-  /** To be called once, in the end. Until then compaction frees nothing of its revision. */
+  /** Must be called once, in the end. Until then compaction frees nothing of its revision. */
   release(): void;
 }
 
@@ -353,7 +356,7 @@ export type RecordSource = (missing: MissingRecords) => readonly LoadedRecord[] 
 export interface PendingLoad {
   /** As Store.load. */
   install(records: readonly LoadedRecord[]): void;
-  /** To be called in the end, also when nothing came. */
+  /** Must be called in the end, also when nothing came. */
   end(): void;
 }
 
@@ -375,7 +378,7 @@ export interface Store extends StoreReader {
    * space.
    */
   compact(revision: Revision): void;
-  /** Goes on at a later revision, compacted there. May throw MissingRecords, changing nothing. */
+  /** Continues at a later revision, compacted there. May throw MissingRecords, changing nothing. */
   skipTo(revision: Revision): Commit;
   /**
    * One bounded chunk of background compaction; false when nothing can be done now: all is done, or
@@ -389,7 +392,7 @@ export interface Store extends StoreReader {
   /** Installs records loaded for MissingRecords. */
   load(records: readonly LoadedRecord[]): void;
   /**
-   * The same where the store goes on while records are read: to be called before that. What was
+   * The same where the store continues while records are read: to be called before that. What was
    * rewritten meanwhile is not taken.
    */
   beginLoad(): PendingLoad;
@@ -460,7 +463,7 @@ export interface ValueStore extends Store, ValueReader {
   transactInSteps<T>(body: (txn: ValueTransaction) => Steps<T>): Steps<Transacted<T>>;
   /**
    * While `work` runs, the methods of ValueReader, `meta` and the writes of single keys ask
-   * `source` for what they miss, and go on. That holds inside of transactions too.
+   * `source` for what they miss, and continue. That holds inside of transactions too.
    */
   withSource<T>(source: RecordSource, work: () => T): T;
   /**
@@ -480,7 +483,7 @@ export interface ValueStore extends Store, ValueReader {
 }
 
 /**
- * A hash under way: etcd's HashKV, which is equal on all members that hold the same pairs. If
+ * A hash in progress: etcd's HashKV, which is equal on all members that hold the same pairs. If
  * compaction moves meanwhile it starts again at the new compacted revision; if that has passed the
  * revision, `step` throws QuorateError "compacted".
  */

@@ -48,8 +48,8 @@ export interface StoreConfig {
   /** Bounds the number of those events: a small one takes nearly as long as a large one. */
   readonly redoEventsMax: number;
   /**
-   * Beyond so many keys the bound on bytes falls, to a quarter at four times as many. The more keys
-   * there are, the more events of a redo must load a page from the disk.
+   * Beyond this many keys the bound on bytes falls, to a quarter at four times as many. The more
+   * keys there are, the more events of a redo must load a page from the disk.
    */
   readonly redoKeysMany: number;
   /** What may be written beyond the pace of compaction however small the store is, bytes. */
@@ -110,7 +110,7 @@ export class StoreState {
   readonly config: StoreConfig;
   readonly pager: Pager;
   readonly keys: PageTree;
-  /** Of `keys`, for the transaction that is under way. */
+  /** Of `keys`, for the transaction that is in progress. */
   readonly located: LocatedKeys;
   readonly newKeys: NewKeys;
   readonly leases: PageTree;
@@ -187,7 +187,7 @@ export class StoreState {
     return indexBytes + leases.weight + history.tree.weight + history.unindexedBytes;
   }
 
-  /** To be called before anything is read or changed from outside a transaction. */
+  /** Must be called before anything is read or changed from outside a transaction. */
   throwIfHalfWritten(): void {
     if (this.isHalfWritten) {
       throw new MissingRecords([]);

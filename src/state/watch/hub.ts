@@ -198,9 +198,9 @@ export class WatchHub {
 
   /**
    * Takes over the streams of the hub before, whose store was replaced by this hub's (a snapshot
-   * was installed). What came between is history to catch up with: every watcher goes on at its own
-   * next revision, so nothing comes twice, nothing earlier comes again, and one whose position has
-   * been compacted is told so. This hub must have no streams of its own yet.
+   * was installed). What came between is history to catch up with: every watcher continues at its
+   * own next revision, so nothing comes twice, nothing earlier comes again, and one whose position
+   * has been compacted is told so. This hub must have no streams of its own yet.
    */
   adopt(before: WatchHub): void {
     const own = this.#registry;

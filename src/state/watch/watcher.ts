@@ -64,6 +64,6 @@ export interface StreamState {
 export interface WatchGroup {
   readonly members: (Set<Watcher> | undefined)[];
   size: number;
-  /** Scratch of the publication under way: which of its events are in the range. */
+  /** Scratch of the publication in progress: which of its events are in the range. */
   readonly matched: number[];
 }

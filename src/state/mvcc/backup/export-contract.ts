@@ -32,7 +32,7 @@ export type PutVisitor = (
 
 /** Both methods may throw MissingRecords, before they have shown anything. */
 export interface ValueExport {
-  /** The keys from `start` on, until there are so many or their events have so many bytes. */
+  /** The keys from `start` on, until there are this many or their events have this many bytes. */
   keyRun(start: Uint8Array, keysMax: number, bytesMax: number): KeyRun;
   /** Shows the puts of the next block of history, outdated ones too. False at the end. */
   nextPuts(visitor: PutVisitor): boolean;

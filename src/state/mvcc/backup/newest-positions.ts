@@ -43,7 +43,7 @@ export class NewestPositions {
   /** Positions from `#from` to before `#end` are known, once `readOn` has ended. */
   #from = 0;
   #end = 0;
-  /** Where reading the index goes on; undefined when it is done. */
+  /** Where reading the index continues; undefined when it is done. */
   #nextKey: Uint8Array | undefined;
   /** The same for the later history. */
   #nextEvent: { readonly revision: number; readonly sub: number } | undefined;
@@ -80,7 +80,7 @@ export class NewestPositions {
     return true;
   }
 
-  /** To be called for each block in order. False: `readOn` to its end, then call this again. */
+  /** Must be called for each block in order. False: `readOn` to its end, then call this again. */
   prepare({ firstRevision, firstSub, lastRevision, lastSub }: HistoryBlock): boolean {
     if (firstRevision > this.#state.compacted) {
       // All of its events count, whether they are the newest or not.

@@ -8,7 +8,7 @@ import type { StoreConfig } from "../state.ts";
 /** Of the budget. */
 const blockShareMax = 3 / 8;
 export const blockShareMin = 1 / 16;
-/** A block missed for so many pages is enough for the whole share. */
+/** A block missed for this many pages is enough for the whole share. */
 const pagesForBlock = 4;
 /** Records that were not in memory and are looked back on, roughly. */
 const remembered = 2_000;
@@ -34,7 +34,7 @@ export class CacheShare {
   #seenPages = 0;
   #seenBlocks = 0;
 
-  /** The share, when so many have been missed since the store was opened. */
+  /** The share, when this many have been missed since the store was opened. */
   ofBlocks(pagesMissed: number, blocksMissed: number): number {
     this.#pages += pagesMissed - this.#seenPages;
     this.#blocks += blocksMissed - this.#seenBlocks;

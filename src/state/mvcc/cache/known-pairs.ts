@@ -23,7 +23,7 @@ const offsetMask = 2 ** offsetBits - 1;
 const keyBytesMax = 4096;
 
 const placesMin = 1024;
-/** The table grows so much at once, and begins empty then. */
+/** The table grows this much at once, and begins empty then. */
 const growth = 4;
 /** Of the memory for all caches, what a place costs at most. */
 const budgetBytesPerPlace = 512;

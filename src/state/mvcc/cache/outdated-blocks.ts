@@ -16,7 +16,7 @@ import type { HistoryBlock } from "../history/history-block.ts";
 const recentShare = 1 / 8;
 const countsShare = 1 / 512;
 const ringBitsMax = 24;
-/** So many pairs or more. It never falls. */
+/** This many pairs or more. It never falls. */
 const countMax = 255;
 const replacedMax = 256;
 /** Older blocks that are looked at for each new one. */

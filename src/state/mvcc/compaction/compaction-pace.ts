@@ -37,12 +37,14 @@ export class CompactionPace {
     this.#countedBytes = this.#store.writtenBytes;
   }
 
-  /** It has walked or swept so much. */
+  /** It has walked or swept this much. */
   worked(bytes: number): void {
     this.#debtBytes = Math.max(0, this.#debtBytes - bytes / workPerByte);
   }
 
-  /** It has work and cannot go on: what is written meanwhile uses up the allowance, and no more. */
+  /**
+   * It has work and cannot continue: what is written meanwhile uses up the allowance, and no more.
+   */
   excuse(): void {
     this.#count(0);
   }

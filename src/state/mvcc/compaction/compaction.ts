@@ -58,7 +58,7 @@ export class Compactor {
   readonly #state: StoreState;
   /** The compacted revision of this round. */
   #target: number;
-  /** Where the walk goes on. */
+  /** Where the walk continues. */
   #revision: number;
   #sub = 0;
   /**

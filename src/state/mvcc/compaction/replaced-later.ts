@@ -13,7 +13,7 @@ export class ReplacedLater {
   readonly #upTo: number;
   readonly #replaced: PositionSet;
   #isComplete = true;
-  /** Where reading goes on. */
+  /** Where reading continues. */
   #revision: number;
   #sub = 0;
 

@@ -25,7 +25,7 @@ export class Sweep {
   readonly #target: number;
   /** What the walks have marked. */
   readonly #dead: PositionSet;
-  /** Where it goes on: a key of the block tree; undefined when it is over. */
+  /** Where it continues: a key of the block tree; undefined when it is over. */
   #from: Uint8Array | undefined = new Uint8Array(0);
   /** From the first block on whose marks are not remembered. */
   #later: ReplacedLater | undefined;
@@ -224,7 +224,7 @@ export class Sweep {
   }
 }
 
-/** What lies side by side is copied together. */
+/** Adjacent events are copied together. */
 function appendAll(joined: HistoryBlock, block: HistoryBlock, indexes: readonly number[]): void {
   for (let at = 0; at < indexes.length;) {
     const from = indexes[at] as number;

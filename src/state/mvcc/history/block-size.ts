@@ -7,7 +7,7 @@ import { singleEventBytes } from "./history-block.ts";
 
 /** Times the target size. */
 const wideFactor = 4;
-/** With so many events, a block of the target size serves. */
+/** With this many events, a block of the target size serves. */
 const eventsMin = 4;
 /** Of the budget. Pairs that exist keep the outdated ones of their block in memory. */
 const liveShareMax = 1 / 2;

@@ -118,7 +118,7 @@ export class HistoryBlock {
     return this.end + this.count * offsetBytes + countBytes;
   }
 
-  /** Whether an event with so many jumps and so long a body fits. */
+  /** Whether an event with this many jumps and a body of this size fits. */
   hasSpace(level: number, bodyBytes: number): boolean {
     const need = headBytesMax + level * jumpBytesMax + bodyBytes + offsetBytes;
     return this.recordBytes + need <= this.bytes.length;
@@ -211,7 +211,7 @@ export class HistoryBlock {
     this.#offsets = undefined;
   }
 
-  /** Gives up its free space if that is more than a quarter. It must be sealed for good. */
+  /** Gives up its free space if that is more than a quarter. It must be sealed permanently. */
   shrink(): void {
     if (this.recordBytes * 4 < this.bytes.length * 3) {
       this.bytes = this.bytes.slice(0, this.recordBytes);
@@ -229,7 +229,7 @@ export class HistoryBlock {
     return copy;
   }
 
-  /** Goes on filling a loaded block. */
+  /** Continues filling a loaded block. */
   reopen(targetBytes: number): HistoryBlock {
     const block = HistoryBlock.make(targetBytes, this.recordBytes);
     block.appendFrom(this, 0, this.count);

@@ -62,7 +62,7 @@ export class History {
   readonly #held = new HeldBlocks();
   /** Of those and the blocks they replaced, what the next checkpoint must write or delete. */
   #rewrites = new Map<number | string, BlockRewrite>();
-  /** Of each load under way: blocks rewritten since it began, which it may bring as they were. */
+  /** Of each load in progress: blocks rewritten since it began, which it may bring as they were. */
   readonly #loads = new Set<Set<BlockName>>();
   readonly #mark: HistoryMark;
   readonly #key = new Uint8Array(positionBytes);

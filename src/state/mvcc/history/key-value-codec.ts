@@ -154,7 +154,7 @@ export function messageStart(bytes: Uint8Array, start: number): number {
   return at + 1;
 }
 
-/** Where a key of so many bytes begins in the field at `start`. */
+/** Where a key of this many bytes begins in the field at `start`. */
 export function keyStart(bytes: Uint8Array, start: number, keyBytes: number): number {
   return messageStart(bytes, start) + 1 + varintLength(keyBytes);
 }

@@ -4,7 +4,7 @@ import { blockShareMin } from "../cache/cache-share.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { StoreState } from "../state.ts";
 
-/** So many blocks are read together, but large ones only up to so many bytes. */
+/** This many blocks are read together, but large ones only up to this many bytes. */
 export const aheadBlocks = 128;
 const aheadBytesMax = 4 * 1024 * 1024;
 

@@ -16,7 +16,7 @@ import { seekVersion } from "../history/versions.ts";
 import { nextVisible } from "../tree/visible-slots.ts";
 
 /**
- * A range with a bound on its size also ends when it has needed so much history to find old
+ * A range with a bound on its size also ends when it has needed this much history to find old
  * versions. All that must be in memory together, also for their keys alone.
  */
 const searchedBytesMax = 8 * 1024 * 1024;

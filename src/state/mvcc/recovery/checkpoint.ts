@@ -6,8 +6,8 @@
 //   - changed pages take more than half of the memory budget
 //   - a redo would soon read more than its limit (redo-schedule.ts)
 //   - compaction waits for its marks to become durable, or the member is stopping
-// So many changes of a page share one write, writes are spread evenly, and a restart has a bounded
-// redo. `redoRevision` in the meta record is the smallest revision since which a group has
+// Thus many changes of a page share one write, writes are spread evenly, and a restart has a
+// bounded redo. `redoRevision` in the meta record is the smallest revision since which a group has
 // unwritten changes.
 
 import { assert, CorruptionError, varintLength, writeVarint } from "../../../base/index.ts";

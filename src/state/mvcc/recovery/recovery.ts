@@ -88,7 +88,7 @@ export class Recovery {
     this.#opened().load(records);
   }
 
-  /** Works through the blocks given. Throws MissingRecords; goes on where it stopped. */
+  /** Works through the blocks given. Throws MissingRecords; continues where it stopped. */
   step(): void {
     const state = this.#opened();
     state.history.tree.pinLast();

@@ -7,13 +7,13 @@
 import type { Group } from "../tree/directory.ts";
 import type { StoreState } from "../state.ts";
 
-/** At most so many times the whole index is written while history grows by the bound. */
+/** At most this many times the whole index is written while history grows by the bound. */
 const pace = 2;
 /** A small index may be written faster: about two bytes of it for each byte of history. */
 const entriesPerByteMin = 1 / 32;
-/** Of the bound. What is due may wait for so long, if it is too much for one checkpoint. */
+/** Of the bound. What is due may wait for this long, if it is too much for one checkpoint. */
 const graceShare = 1 / 16;
-/** So many times a byte of history counts at most (`StoreConfig.redoKeysMany`). */
+/** This many times a byte of history counts at most (`StoreConfig.redoKeysMany`). */
 const weightMax = 4;
 
 /** Numbers of groups, from the oldest on. */

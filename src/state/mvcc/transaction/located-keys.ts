@@ -69,7 +69,7 @@ export class LocatedKeys {
     return true;
   }
 
-  /** To be called before others may change the tree. */
+  /** Must be called before others may change the tree. */
   forget(): void {
     this.#count = 0;
     this.#next = 0;

@@ -155,7 +155,7 @@ export class NewKeys {
 
   /**
    * Adds the key that `find` has just not found. Its event was appended to history, where it takes
-   * so many bytes; its pair is the field at an offset of the block.
+   * this many bytes; its pair is the field at an offset of the block.
    */
   add(block: Uint8Array, field: number, newEvent: NewEvent, size: number): void {
     (this.#written as Written).add(this.#hash, block, field, newEvent, size);

@@ -239,7 +239,7 @@ export class Writer {
     return { deleted: this.#written - before, previous };
   }
 
-  /** Deletes keys of the page that has `from`. Returns where to go on; undefined at the end. */
+  /** Deletes keys of the page that has `from`. Returns where to continue; undefined at the end. */
   #deleteInPage(from: Uint8Array, end: Uint8Array | undefined): Uint8Array | undefined {
     const { keys } = this.#state;
     const found = keys.locate(from);
@@ -357,8 +357,8 @@ export class Writer {
 
   /**
    * Calls `see` for the slots from `from` on, page by page, until it is time to pause. Returns
-   * where to go on; undefined at the end. Pages not in memory are wanted, unless all their keys are
-   * deleted.
+   * where to continue; undefined at the end. Pages not in memory are wanted, unless all their keys
+   * are deleted.
    */
   #visit(
     tree: PageTree,

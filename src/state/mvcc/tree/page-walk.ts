@@ -62,7 +62,7 @@ export function isEmptySince({ visible, newest }: Group | PageRef, revision: num
   return visible === 0 && newest <= revision;
 }
 
-/** Where a walk goes on from a page that is empty since a revision; maybe outside the group. */
+/** Where a walk continues from a page that is empty since a revision; maybe outside the group. */
 export function nextPageSince(
   group: Group,
   index: number,

@@ -1,8 +1,8 @@
 // Tracks which pages and groups are in memory, which have unwritten changes, and which must be
 // loaded. The three page trees of a store share it.
 //
-// Operations find out what is missing before they change anything: they `want` its record and
-// throw the result of `takeMissing`.
+// Operations find out what is missing before they change anything: they request its record with
+// `want`, and throw the result of `takeMissing`.
 
 import { CorruptionError } from "../../../base/index.ts";
 import { MissingRecords } from "../contract.ts";
@@ -77,7 +77,7 @@ export class Pager {
   readonly dirtyGroups = new Set<Group>();
   /** Records of groups that no longer exist, to be deleted. */
   readonly removedGroups: Group[] = [];
-  /** Groups in the checkpoint that is under way, and pages of which it has the patch kept. */
+  /** Groups in the checkpoint that is in progress, and pages of which it has the patch kept. */
   writingGroups: Group[] = [];
   readonly #writingPatches = new Set<PageRef>();
   readonly trees = new Map<number, PagedTree>();
@@ -355,7 +355,7 @@ export class Pager {
    * Evicts pages that were not touched lately until `goalBytes` are in memory (second chance: a
    * touched page is passed over once). Of a dirty one its patch stays, if it has one. Looks at a
    * bounded number of pages, since it is called after every batch, but at more than a batch has
-   * brought; the next call goes on. Groups age at the same pace: otherwise the references to all
+   * brought; the next call continues. Groups age at the same pace: otherwise the references to all
    * pages that were ever written would stay, until they have left no memory for pages.
    */
   evict(goalBytes: number): void {

@@ -34,7 +34,7 @@ export function visibleBefore(page: Entries, slot: number): number {
   return slot === 0 || page.visible === page.count ? slot : slotsOf(page).countBefore(slot);
 }
 
-/** The visible slot that `rank` others stand before. There are more than that. */
+/** The visible slot at `rank`, which must exist. */
 export function visibleAtRank(page: Entries, rank: number): number {
   return page.visible === page.count ? rank : slotsOf(page).atRank(rank);
 }

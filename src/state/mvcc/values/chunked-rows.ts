@@ -15,13 +15,13 @@ import { collect, Collector } from "./row-walk.ts";
 import { ShownKeys } from "./rows.ts";
 import type { StoreState } from "../state.ts";
 
-/** Reading a key costs so many times less than deleting it. */
+/** Reading a key costs this many times less than deleting it. */
 const rowsPerDeletion = 16;
 const stepBytes = 2 * 1024 * 1024;
-/** Sorting so many takes some tens of milliseconds. */
+/** Sorting this many takes some tens of milliseconds. */
 const batchRows = 2 ** 19;
 const batchBytes = 64 * 1024 * 1024;
-/** A double can hold so many positions in history beside the number of a row. */
+/** A double can hold this many positions in history beside the number of a row. */
 const placesMax = 2 ** 53 / batchRows - 1;
 
 export function* visitInSteps(

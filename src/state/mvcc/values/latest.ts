@@ -86,7 +86,7 @@ export function countKeys(
   return count;
 }
 
-/** The key that `rank` others of [start, end) stand before, or undefined. */
+/** The key at `rank` in [start, end), or undefined. */
 export function keyAtRank(
   state: StoreState,
   start: Uint8Array,

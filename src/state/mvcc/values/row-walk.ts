@@ -136,7 +136,7 @@ export abstract class Collector {
     return this.#isChanged ? history.block.sizeAt(history.index) : eventSizeAt(page, slot);
   }
 
-  /** What was missing is loaded: the walk goes on behind the key that is returned, if any. */
+  /** What was missing is loaded: the walk continues behind the key that is returned, if any. */
   goBack(): Uint8Array | undefined {
     this.#found = this.#taken;
     return this.#page?.keyAt(this.#slot);

@@ -15,7 +15,7 @@ import { shortHashOf, ValueHashes } from "./value-hashes.ts";
 
 /** Pages near the start often change, so they get hashes only when found unchanged. */
 const busyRows = 1_024;
-/** Behind a missing record, as many rows are prefetched as were searched, and so many more. */
+/** Behind a missing record, as many rows are prefetched as were searched, and this many more. */
 const aheadRowsMin = 8;
 /** Of values that are prefetched, and of those that are read before a pause. */
 const stepBytes = 8 * 1024 * 1024;
