@@ -34,7 +34,9 @@ const options = {
   bundle: true,
   packages: "external",
   // One small function is used, and loading the package's modules would slow every start.
-  alias: { "@exodus/bytes/encoding-lite.js": "./node_modules/@exodus/bytes/encoding-lite.js" },
+  alias: {
+    "@exodus/bytes/encoding-lite.js": "./node_modules/@exodus/bytes/fallback/encoding.api.js",
+  },
   platform: "node",
   target: "node26",
   logLevel: "warning",
