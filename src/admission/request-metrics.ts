@@ -2,7 +2,8 @@
 // long they took. Each protocol chooses their names, since dashboards expect those of its other
 // servers.
 
-import type { Counter, Histogram, MetricFamily, MetricsRegistry } from "../base/index.ts";
+import { defaultBuckets } from "../base/index.ts";
+import type { Counter, HotHistogram, MetricFamily, MetricsRegistry } from "../base/index.ts";
 
 interface MetricText {
   readonly name: string;
@@ -22,14 +23,14 @@ export interface RequestMetricNames {
 export class RequestMetrics {
   readonly #started: MetricFamily<Counter>;
   readonly #ended: MetricFamily<Counter>;
-  readonly #seconds: MetricFamily<Histogram>;
+  readonly #seconds: MetricFamily<HotHistogram>;
   readonly #success: string;
 
   constructor(registry: MetricsRegistry, names: RequestMetricNames) {
     const { labels, started, ended, outcome, seconds } = names;
     this.#started = registry.counterFamily(started.name, started.help, [...labels]);
     this.#ended = registry.counterFamily(ended.name, ended.help, [...labels, outcome.label]);
-    this.#seconds = registry.histogramFamily(seconds.name, seconds.help, [...labels]);
+    this.#seconds = registry.hotHistogramFamily(seconds.name, seconds.help, labels, defaultBuckets);
     this.#success = outcome.success;
   }
 
@@ -42,15 +43,15 @@ export class RequestMetrics {
 export class RequestKind {
   /** There from the start, as `ended` for success is, so that rates have a zero to rise from. */
   readonly started: Counter;
-  readonly #families: readonly [MetricFamily<Counter>, MetricFamily<Histogram>];
+  readonly #families: readonly [MetricFamily<Counter>, MetricFamily<HotHistogram>];
   readonly #values: readonly string[];
   readonly #ended = new Map<string, Counter>();
-  #seconds: Histogram | undefined;
+  #seconds: HotHistogram | undefined;
 
   constructor(
     started: MetricFamily<Counter>,
     ended: MetricFamily<Counter>,
-    seconds: MetricFamily<Histogram>,
+    seconds: MetricFamily<HotHistogram>,
     values: readonly string[],
     success: string,
   ) {

@@ -1,116 +1,57 @@
-// Metrics: counters, gauges and histograms, and their text in the Prometheus format 0.0.4. This
-// file reads no clock; callers pass in the values, durations included. A metric is created once, at
-// the start, and kept in a field, so that recording looks nothing up.
+// The interface through which components record metrics. It is pure, for the simulator's sake; the
+// server implements it with the Prometheus client (server/metrics/prometheus-registry.ts).
 //
-//   const puts = registry.counter("etcd_mvcc_put_total", "Total number of puts.");
-//   puts.inc();
+// A series is created once and kept in a field, so that recording looks nothing up:
+//
 //   const calls = registry.counterFamily("grpc_server_started_total", "...", ["grpc_method"]);
 //   const rangeCalls = calls.with("Range");    // once
 //   rangeCalls.inc();                           // on the hot path
 
-import { assert } from "./assert.ts";
-
-export type MetricKind = "counter" | "gauge" | "histogram";
-
-/** A number that only rises. */
+/** A number that only rises. It is a plain field, which the registry reads at collection. */
 export class Counter {
-  #value = 0;
+  value = 0;
 
   inc(amount = 1): void {
-    this.#value += amount;
+    this.value += amount;
   }
 
-  /** For a total that somebody else counts: sets it, at collection. It must never fall. */
+  /** For a total that is counted elsewhere. It must never fall. */
   set(total: number): void {
-    this.#value = total;
-  }
-
-  get value(): number {
-    return this.#value;
+    this.value = total;
   }
 }
 
-/** A number that rises and falls. */
-export class Gauge {
-  #value = 0;
-
-  set(value: number): void {
-    this.#value = value;
-  }
-
-  inc(amount = 1): void {
-    this.#value += amount;
-  }
-
-  dec(amount = 1): void {
-    this.#value -= amount;
-  }
-
-  get value(): number {
-    return this.#value;
-  }
+export interface Gauge {
+  set(value: number): void;
+  inc(amount?: number): void;
+  dec(amount?: number): void;
 }
 
-/** Observations counted in buckets by their upper bounds. */
-export class Histogram {
-  readonly #bounds: readonly number[];
-  /** One count a bound and one beyond the last; not cumulative until rendered. */
-  readonly #counts: number[];
-  #sum = 0;
-  #total = 0;
+export interface Histogram {
+  observe(value: number): void;
+}
 
-  /** `bounds` ascend; +Inf is implied. */
-  constructor(bounds: readonly number[]) {
-    for (let i = 1; i < bounds.length; i++) {
-      assert((bounds[i - 1] as number) < (bounds[i] as number), "histogram bounds must ascend");
-    }
-    this.#bounds = bounds;
-    this.#counts = new Array<number>(bounds.length + 1).fill(0);
-  }
-
+/** A histogram that is cheap enough to observe every request. */
+export interface HotHistogram {
   /** `count` is how often the value was observed. */
-  observe(value: number, count = 1): void {
-    const bounds = this.#bounds;
-    let at = 0;
-    while (at < bounds.length && value > (bounds[at] as number)) {
-      at++;
-    }
-    this.#counts[at] = (this.#counts[at] as number) + count;
-    this.#sum += value * count;
-    this.#total += count;
-  }
-
-  get count(): number {
-    return this.#total;
-  }
-
-  get sum(): number {
-    return this.#sum;
-  }
-
-  get bounds(): readonly number[] {
-    return this.#bounds;
-  }
-
-  /** Observations at or below each bound, +Inf last. */
-  cumulative(): number[] {
-    let running = 0;
-    return this.#counts.map((count) => {
-      running += count;
-      return running;
-    });
-  }
+  observe(value: number, count?: number): void;
 }
 
-/** `count` bounds: start, start * factor, start * factor^2 ... (Prometheus' ExponentialBuckets). */
+/** One metric name with a series for each combination of label values. */
+export interface MetricFamily<Series> {
+  /** The series of these label values, created at first use. */
+  with(...labels: string[]): Series;
+}
+
+export interface GaugeFamily extends MetricFamily<Gauge> {
+  remove(...labels: string[]): void;
+  /** Drops every series; for label values that come and go, refilled at collection. */
+  clear(): void;
+}
+
+/** `count` bucket bounds: start, start * factor, start * factor^2 ... */
 export function exponentialBuckets(start: number, factor: number, count: number): number[] {
-  const bounds: number[] = [];
-  let bound = start;
-  for (let i = 0; i < count; i++) {
-    bounds.push(bound);
-    bound *= factor;
-  }
-  return bounds;
+  return Array.from({ length: count }, (_, i) => start * factor ** i);
 }
 
 /** Prometheus' default buckets, seconds. */
@@ -118,178 +59,51 @@ export const defaultBuckets: readonly number[] = [
   0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-type Series = Counter | Gauge | Histogram;
+type Names = readonly string[];
+type Bounds = readonly number[];
 
-export interface LabelledSeries {
-  readonly labels: readonly string[];
-  readonly series: Series;
-}
+const discarded: Gauge & HotHistogram = { set() {}, inc() {}, dec() {}, observe() {} };
 
-/** One metric name with a series for each combination of label values. */
-export class MetricFamily<S extends Series> {
-  readonly name: string;
-  readonly kind: MetricKind;
-  readonly help: string;
-  readonly labelNames: readonly string[];
-  readonly #make: () => S;
-  readonly #series = new Map<string, { readonly labels: readonly string[]; readonly series: S }>();
-
-  constructor(
-    definition: { name: string; kind: MetricKind; help: string; labelNames: readonly string[] },
-    make: () => S,
-  ) {
-    this.name = definition.name;
-    this.kind = definition.kind;
-    this.help = definition.help;
-    this.labelNames = definition.labelNames;
-    this.#make = make;
-  }
-
-  /** The series of these label values, made at first use. Keep it where it is used often. */
-  with(...labels: string[]): S {
-    assert(labels.length === this.labelNames.length, () => `${this.name}: wrong number of labels`);
-    const id = labels.join("\u0000");
-    let entry = this.#series.get(id);
-    if (entry === undefined) {
-      entry = { labels, series: this.#make() };
-      this.#series.set(id, entry);
-    }
-    return entry.series;
-  }
-
-  /** Drops the series of these label values. */
-  remove(...labels: string[]): void {
-    this.#series.delete(labels.join("\u0000"));
-  }
-
-  /** Drops every series; for label values that come and go, refilled at collection. */
-  clear(): void {
-    this.#series.clear();
-  }
-
-  /** Series sorted by label values, so that the text is the same whatever was recorded first. */
-  entries(): { readonly labels: readonly string[]; readonly series: S }[] {
-    return [...this.#series]
-      .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
-      .map(([, entry]) => entry);
-  }
-}
-
-const metricName = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/;
-
-/** All metrics of a process or a node. Registering a name twice is a programmer's error. */
+/** The metrics of one member. This base class discards them. */
 export class MetricsRegistry {
-  readonly #families = new Map<string, MetricFamily<Series>>();
-  readonly #collectors: (() => void)[] = [];
+  counterFamily(_name: string, _help: string, _labels: Names): MetricFamily<Counter> {
+    return { with: () => new Counter() };
+  }
+
+  gaugeFamily(_name: string, _help: string, _labels: Names): GaugeFamily {
+    return { with: () => discarded, remove() {}, clear() {} };
+  }
+
+  histogramFamily(
+    _name: string,
+    _help: string,
+    _labels: Names,
+    _bounds: Bounds,
+  ): MetricFamily<Histogram> {
+    return { with: () => discarded };
+  }
+
+  hotHistogramFamily(
+    _name: string,
+    _help: string,
+    _labels: Names,
+    _bounds: Bounds,
+  ): MetricFamily<HotHistogram> {
+    return { with: () => discarded };
+  }
+
+  /** Runs before each scrape, to set what is cheaper to look up than to keep current. */
+  onCollect(_collect: () => void): void {}
 
   counter(name: string, help: string): Counter {
     return this.counterFamily(name, help, []).with();
-  }
-
-  counterFamily(name: string, help: string, labelNames: readonly string[]): MetricFamily<Counter> {
-    return this.#add(
-      new MetricFamily({ name, kind: "counter", help, labelNames }, () => new Counter()),
-    );
   }
 
   gauge(name: string, help: string): Gauge {
     return this.gaugeFamily(name, help, []).with();
   }
 
-  gaugeFamily(name: string, help: string, labelNames: readonly string[]): MetricFamily<Gauge> {
-    return this.#add(
-      new MetricFamily({ name, kind: "gauge", help, labelNames }, () => new Gauge()),
-    );
-  }
-
-  histogram(name: string, help: string, bounds: readonly number[] = defaultBuckets): Histogram {
+  histogram(name: string, help: string, bounds: Bounds): Histogram {
     return this.histogramFamily(name, help, [], bounds).with();
   }
-
-  histogramFamily(
-    name: string,
-    help: string,
-    labelNames: readonly string[],
-    bounds: readonly number[] = defaultBuckets,
-  ): MetricFamily<Histogram> {
-    return this.#add(
-      new MetricFamily({ name, kind: "histogram", help, labelNames }, () => new Histogram(bounds)),
-    );
-  }
-
-  /**
-   * The series of one metric, none for a name that is not there. What is set at collection is as of
-   * the last one.
-   */
-  seriesOf(name: string): readonly LabelledSeries[] {
-    return this.#families.get(name)?.entries() ?? [];
-  }
-
-  /** Runs before each rendering, to set what is cheaper to look up than to keep counted. */
-  onCollect(collect: () => void): void {
-    this.#collectors.push(collect);
-  }
-
-  /** The text of all metrics, sorted by name. */
-  render(): string {
-    for (const collect of this.#collectors) {
-      collect();
-    }
-    const lines: string[] = [];
-    for (const name of [...this.#families.keys()].sort()) {
-      const family = this.#families.get(name);
-      if (family !== undefined) {
-        renderFamily(family, lines);
-      }
-    }
-    return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
-  }
-
-  #add<S extends Series>(family: MetricFamily<S>): MetricFamily<S> {
-    assert(metricName.test(family.name), () => `not a metric name: ${family.name}`);
-    assert(!this.#families.has(family.name), () => `metric registered twice: ${family.name}`);
-    this.#families.set(family.name, family);
-    return family;
-  }
-}
-
-function renderFamily(family: MetricFamily<Series>, lines: string[]): void {
-  const entries = family.entries();
-  if (entries.length === 0) {
-    return;
-  }
-  const { name, labelNames } = family;
-  lines.push(`# HELP ${name} ${family.help.replaceAll("\\", "\\\\").replaceAll("\n", "\\n")}`);
-  lines.push(`# TYPE ${name} ${family.kind}`);
-  for (const { labels, series } of entries) {
-    const pairs = labelNames.map((label, i) => labelPair(label, labels[i] ?? ""));
-    if (!(series instanceof Histogram)) {
-      lines.push(`${name}${labelSet(pairs)} ${formatNumber(series.value)}`);
-      continue;
-    }
-    const counts = series.cumulative();
-    for (let i = 0; i < counts.length; i++) {
-      const bound = series.bounds[i] ?? Number.POSITIVE_INFINITY;
-      const all = labelSet([...pairs, labelPair("le", formatNumber(bound))]);
-      lines.push(`${name}_bucket${all} ${counts[i] as number}`);
-    }
-    lines.push(`${name}_sum${labelSet(pairs)} ${formatNumber(series.sum)}`);
-    lines.push(`${name}_count${labelSet(pairs)} ${series.count}`);
-  }
-}
-
-function labelSet(pairs: readonly string[]): string {
-  return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
-}
-
-function labelPair(label: string, value: string): string {
-  const escaped = value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
-  return `${label}="${escaped}"`;
-}
-
-function formatNumber(value: number): string {
-  if (value === Number.POSITIVE_INFINITY) {
-    return "+Inf";
-  }
-  return value === Number.NEGATIVE_INFINITY ? "-Inf" : String(value);
 }

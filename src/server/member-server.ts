@@ -6,13 +6,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Api, createApi } from "../protocols/etcd/index.ts";
 import {
   ConfigError,
-  MetricsRegistry,
   nodeVersionFault,
   QuorateError,
   requestOverheadBytes,
   SeededRng,
   system,
 } from "../base/index.ts";
+import { PrometheusRegistry } from "./metrics/prometheus-registry.ts";
 import type { Logger, Rng } from "../base/index.ts";
 import { createGrpcServer } from "../net/http2/index.ts";
 import type { GrpcServer, GrpcServerOptions } from "../net/http2/index.ts";
@@ -188,7 +188,7 @@ export class MemberServer {
       storage: storageVersionOf(config.emulatedVersion),
       quorate: quorateVersion(),
     };
-    const registry = new MetricsRegistry();
+    const registry = new PrometheusRegistry();
     registerGates(registry, config.featureGates);
     registerCertificates(registry, security);
     const { promise: failed, resolve: fail } = Promise.withResolvers<Error>();
@@ -360,7 +360,7 @@ export class MemberServer {
     });
   }
 
-  #makeApi(rng: Rng, registry: MetricsRegistry, buffered: BufferedTotal): Api {
+  #makeApi(rng: Rng, registry: PrometheusRegistry, buffered: BufferedTotal): Api {
     const config = this.#config;
     return createApi({
       requests: this.#requests,
@@ -396,7 +396,7 @@ export class MemberServer {
   #makeNode(
     { clusterId, memberId, disk, opened, isNewCluster }: OpenedMember,
     rng: Rng,
-    registry: MetricsRegistry,
+    registry: PrometheusRegistry,
     fail: (error: Error) => void,
   ): QuorateNode {
     const config = this.#config;
@@ -442,7 +442,7 @@ export class MemberServer {
     );
   }
 
-  #makePeerProtection(registry: MetricsRegistry, security: Security): PeerProtection {
+  #makePeerProtection(registry: PrometheusRegistry, security: Security): PeerProtection {
     return new PeerProtection(this.#config, {
       node: () => this.#node,
       network: () => this.#network,
@@ -456,7 +456,7 @@ export class MemberServer {
   #makeNetwork(
     { clusterId, memberId }: OpenedMember,
     rng: Rng,
-    registry: MetricsRegistry,
+    registry: PrometheusRegistry,
     security: Security,
   ): TcpPeerNetwork {
     return new TcpPeerNetwork({

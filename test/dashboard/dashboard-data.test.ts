@@ -1,14 +1,8 @@
 // What the member gathers for the dashboard's page: levels of the tree of keys, and searches.
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import {
-  type Caller,
-  MetricsRegistry,
-  nobody,
-  noMember,
-  toLeaseId,
-  utf8,
-} from "../../src/base/index.ts";
+import { type Caller, nobody, noMember, toLeaseId, utf8 } from "../../src/base/index.ts";
+import { PrometheusRegistry } from "../../src/server/metrics/prometheus-registry.ts";
 import type { Leases } from "../../src/dashboard/data/answers.ts";
 import { DashboardData } from "../../src/dashboard/data/index.ts";
 import type { DoorRequest } from "../../src/net/http/reply.ts";
@@ -26,7 +20,7 @@ const redis = {
 const signOut = (): Promise<void> => Promise.resolve();
 const data = new DashboardData(
   { handle: node, callerOf: () => Promise.resolve(caller), signOut, redis, isReadOnly: false },
-  new MetricsRegistry(),
+  new PrometheusRegistry(),
 );
 
 interface Answer {
@@ -149,7 +143,7 @@ it("a lock is held by its oldest key, whichever leases are looked at", async () 
     redis,
     isReadOnly: false,
   };
-  const asked = new DashboardData(options, new MetricsRegistry());
+  const asked = new DashboardData(options, new PrometheusRegistry());
   onTestFinished(() => asked.close());
   const put = async (key: string, lease: bigint, value = ""): Promise<void> => {
     const request = { ...PutRequest.decode(new Uint8Array(0)), key: utf8(key), lease };
@@ -194,7 +188,7 @@ it("a page for reading alone offers no changes", async () => {
     redis,
     isReadOnly: true,
   };
-  const readOnly = new DashboardData(options, new MetricsRegistry());
+  const readOnly = new DashboardData(options, new PrometheusRegistry());
   expect(await ask("rights", {}, readOnly)).toMatchObject({
     read: [{ begin: "" }],
     write: [],

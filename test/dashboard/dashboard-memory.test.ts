@@ -1,7 +1,8 @@
 // What a member remembers for the dashboard: its figures, and what happened.
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { defaultBuckets, MetricsRegistry, noMember, QuorateError } from "../../src/base/index.ts";
+import { defaultBuckets, noMember, QuorateError } from "../../src/base/index.ts";
+import { PrometheusRegistry } from "../../src/server/metrics/prometheus-registry.ts";
 import { Recorder } from "../../src/dashboard/data/recorder.ts";
 import { Timeline } from "../../src/dashboard/data/timeline.ts";
 import { FakeNode } from "../protocols/etcd/fake-node.ts";
@@ -14,7 +15,7 @@ afterEach(() => {
 });
 
 it("an hour of figures, and no more", async () => {
-  const metrics = new MetricsRegistry();
+  const metrics = new PrometheusRegistry();
   const puts = metrics.counter("etcd_mvcc_put_total", "puts");
   const recorder = new Recorder(new FakeNode(), metrics, new Set());
   for (let minute = 0; minute < 70; minute++) {
@@ -31,9 +32,9 @@ it("an hour of figures, and no more", async () => {
 });
 
 it("the time of Redis commands, without those that wait for an element", async () => {
-  const metrics = new MetricsRegistry();
+  const metrics = new PrometheusRegistry();
   const name = "quorate_redis_command_duration_seconds";
-  const seconds = metrics.histogramFamily(name, "", ["cmd"], defaultBuckets);
+  const seconds = metrics.histogramFamily(name, "Help.", ["cmd"], defaultBuckets);
   const recorder = new Recorder(new FakeNode(), metrics, new Set(["blpop"]));
   seconds.with("incr").observe(0.001);
   seconds.with("blpop").observe(3);
@@ -44,8 +45,8 @@ it("the time of Redis commands, without those that wait for an element", async (
 });
 
 it("elections, alarms, and a disk that is slow", async () => {
-  const metrics = new MetricsRegistry();
-  const writes = metrics.histogram("etcd_disk_wal_fsync_duration_seconds", "", defaultBuckets);
+  const metrics = new PrometheusRegistry();
+  const writes = metrics.histogram("etcd_disk_wal_fsync_duration_seconds", "Help.", defaultBuckets);
   const node = new FakeNode();
   const timeline = new Timeline(node, metrics);
   const told = (): string[] => timeline.happenings.map(({ text }) => text);
@@ -69,7 +70,7 @@ it("elections, alarms, and a disk that is slow", async () => {
 
 it("nothing more, and no unhandled error, once the member has stopped by itself", async () => {
   const node = new FakeNode();
-  const timeline = new Timeline(node, new MetricsRegistry());
+  const timeline = new Timeline(node, new PrometheusRegistry());
   const read = vi.spyOn(node, "read").mockImplementation(() => {
     throw new QuorateError("stopped");
   });

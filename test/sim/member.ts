@@ -3,13 +3,12 @@
 
 import {
   CorruptionError,
-  MetricsRegistry,
   QuorateError,
   release02Level,
   SeededRng,
   system,
 } from "../../src/base/index.ts";
-import type { ClusterId, Gauge, Logger, MemberId } from "../../src/base/index.ts";
+import type { ClusterId, Logger, MemberId } from "../../src/base/index.ts";
 import type { Operation } from "../../src/state/apply/index.ts";
 import type { Store } from "../../src/state/mvcc/contract.ts";
 import { QuorateNode, openState } from "../../src/node/index.ts";
@@ -20,6 +19,7 @@ import { Device } from "./devices/device.ts";
 import type { EffectPoint } from "./devices/device.ts";
 import type { VirtualDisk } from "./devices/disk.ts";
 import type { Marks } from "./marks.ts";
+import { SimMetrics } from "./metrics.ts";
 import type { SimNetwork } from "./devices/network.ts";
 import type { SimOptions } from "./options.ts";
 import { SimProcess } from "./process.ts";
@@ -29,38 +29,6 @@ import type { Scheduler } from "./devices/scheduler.ts";
 
 /** Short, so that tokens run out in a run. */
 const authTokenTtlMs = 5_000;
-
-/** Gauges one by one: to render them all takes longer than the checks that need one. */
-class ReadableRegistry extends MetricsRegistry {
-  readonly #gauges = new Map<string, Gauge>();
-  readonly #collectors: (() => void)[] = [];
-  /** How many collectors were there before a gauge: the next one sets it. */
-  readonly #collectorsBefore = new Map<string, number>();
-
-  override gauge(name: string, help: string): Gauge {
-    const gauge = super.gauge(name, help);
-    this.#collectorsBefore.set(name, this.#collectors.length);
-    this.#gauges.set(name, gauge);
-    return gauge;
-  }
-
-  override onCollect(collect: () => void): void {
-    this.#collectors.push(collect);
-  }
-
-  read(name: string): number {
-    for (const collect of this.#collectors) {
-      collect();
-    }
-    return this.#gauges.get(name)?.value ?? Number.NaN;
-  }
-
-  /** Without the others, some of which read the disk: that would be events, to be checked again. */
-  readAlone(name: string): number {
-    this.#collectors[this.#collectorsBefore.get(name) ?? 0]?.();
-    return this.#gauges.get(name)?.value ?? Number.NaN;
-  }
-}
 
 /**
  * Compaction forgives what one write adds beyond half of the debt that it allows. So that must be
@@ -97,7 +65,7 @@ export class SimMember {
   #device: Device | undefined;
   #node: QuorateNode | undefined;
   #scriptEngine: SimScriptEngine | undefined;
-  #metrics = new ReadableRegistry();
+  #metrics = new SimMetrics();
   /** Its disk cannot be trusted any more: it stays away. */
   isLost = false;
   /** No longer part of the cluster, and knows it. */
@@ -357,7 +325,7 @@ export class SimMember {
       disk,
       network: network.attach(this.id, process),
     };
-    const metrics = new ReadableRegistry();
+    const metrics = new SimMetrics();
     const node = new QuorateNode(config, devices, opened, metrics, (error) => {
       if (this.#process === process) {
         this.#around.onStopped(this, error);

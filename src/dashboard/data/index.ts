@@ -8,7 +8,6 @@ import {
   type Caller,
   grpcStatus,
   type GrpcStatus,
-  type MetricsRegistry,
   permit,
   QuorateError,
   utf8,
@@ -18,6 +17,7 @@ import type { NodeHandle } from "../../node/handle.ts";
 import { type DoorRequest, jsonReply, methodNotAllowed } from "../../net/http/index.ts";
 import { rightsOf, usersOf } from "./access.ts";
 import type { Happening, Hour } from "./answers.ts";
+import type { MetricsReader } from "./metrics-reader.ts";
 import { keyLevel } from "./key-level.ts";
 import { searchKeys } from "./key-search.ts";
 import { KeysRead } from "./keys-read.ts";
@@ -50,7 +50,7 @@ export class DashboardData {
   readonly #timeline: Timeline;
   readonly #answers: ReadonlyMap<string, Answer>;
 
-  constructor(options: DashboardOptions, metrics: MetricsRegistry) {
+  constructor(options: DashboardOptions, metrics: MetricsReader) {
     const { handle, redis, isReadOnly } = options;
     this.#options = options;
     this.#recorder = new Recorder(handle, metrics, redis.waitingCommands);

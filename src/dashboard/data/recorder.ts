@@ -1,50 +1,57 @@
 // Keeps the last hour of this member's figures in memory, so that the page can show it without a
 // database beside the cluster. A sample is a few numbers; an hour takes some hundred kilobytes.
 
-import {
-  type Buckets,
-  bucketsBetween,
-  type Histogram,
-  type MetricsRegistry,
-  quantile,
-} from "../../base/index.ts";
+import { bucketsBetween, type MetricsText, quantile } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import type { Hour } from "./answers.ts";
+import type { MetricsReader } from "./metrics-reader.ts";
 
 const everyMs = 5_000;
 const keptMs = 3_600_000;
-const highShare = 0.99;
 /** The first two wait for others to let go; the page itself keeps calling the others. */
 const uncountedMethods = new Set(["Lock", "Campaign", "Status", "MemberList"]);
 
 /** A time and the figures then. Those that are not known are NaN, which JSON writes as null. */
 type Sample = readonly number[];
 
-type Measure = (seconds: number) => number;
+type Labels = Readonly<Record<string, string>>;
+
+/** The metrics at the start and the end of a sampling interval. */
+interface Interval {
+  readonly before: MetricsText;
+  readonly after: MetricsText;
+  readonly seconds: number;
+}
+
+type Measure = (interval: Interval) => number;
 
 export class Recorder {
+  readonly #metrics: MetricsReader;
+  readonly #metricNames: string[] = [];
   readonly #measures: ReadonlyMap<string, Measure>;
   readonly #samples: Sample[] = [];
   readonly #timer: NodeJS.Timeout;
+  #previous: Promise<MetricsText>;
   #sampledMs = performance.now();
 
-  constructor(handle: NodeHandle, metrics: MetricsRegistry, waiting: ReadonlySet<string>) {
-    const isRedisPrompt = ([name = ""]: readonly string[]): boolean => !waiting.has(name);
-    const rate = (...names: string[]): Measure => rateOf(metrics, names);
+  constructor(handle: NodeHandle, metrics: MetricsReader, blocking: ReadonlySet<string>) {
+    const isRedisPrompt = ({ cmd = "" }: Labels): boolean => !blocking.has(cmd);
+    this.#metrics = metrics;
     this.#measures = new Map<string, Measure>([
-      ["puts", rate("etcd_mvcc_put_total")],
-      ["transactions", rate("etcd_mvcc_txn_total")],
-      ["ranges", rate("etcd_mvcc_range_total")],
-      ["redis", rate("quorate_redis_commands_started_total")],
-      ["memcached", rate("quorate_memcached_commands_started_total")],
-      ["requestSeconds", highOf(metrics, "grpc_server_handling_seconds", isPrompt)],
-      ["redisSeconds", highOf(metrics, "quorate_redis_command_duration_seconds", isRedisPrompt)],
-      ["logSeconds", highOf(metrics, "etcd_disk_wal_fsync_duration_seconds")],
+      ["puts", this.#rate("etcd_mvcc_put_total")],
+      ["transactions", this.#rate("etcd_mvcc_txn_total")],
+      ["ranges", this.#rate("etcd_mvcc_range_total")],
+      ["redis", this.#rate("quorate_redis_commands_started_total")],
+      ["memcached", this.#rate("quorate_memcached_commands_started_total")],
+      ["requestSeconds", this.#p99("grpc_server_handling_seconds", isPrompt)],
+      ["redisSeconds", this.#p99("quorate_redis_command_duration_seconds", isRedisPrompt)],
+      ["logSeconds", this.#p99("etcd_disk_wal_fsync_duration_seconds")],
       ["diskBytes", () => handle.status().sizeBytes],
       ["memoryBytes", () => process.memoryUsage.rss()],
       ["cpu", cpuShare()],
     ]);
-    this.#timer = setInterval(() => this.#sample(), everyMs).unref();
+    this.#previous = metrics.read(this.#metricNames);
+    this.#timer = setInterval(() => void this.#sample(), everyMs).unref();
   }
 
   /** Samples after that time. */
@@ -59,12 +66,31 @@ export class Recorder {
     clearInterval(this.#timer);
   }
 
-  #sample(): void {
+  /** The increase of a counter per second. */
+  #rate(name: string): Measure {
+    this.#metricNames.push(name);
+    return ({ before, after, seconds }) =>
+      ((after.sum(name) ?? 0) - (before.sum(name) ?? 0)) / seconds;
+  }
+
+  /** The 99th percentile of a histogram's new observations; NaN if there were none. */
+  #p99(name: string, select?: (labels: Labels) => boolean): Measure {
+    this.#metricNames.push(name);
+    return ({ before, after }) => {
+      const added = bucketsBetween(before.histogram(name, select), after.histogram(name, select));
+      return quantile(added, 0.99) ?? Number.NaN;
+    };
+  }
+
+  async #sample(): Promise<void> {
     const nowMs = performance.now();
     const seconds = (nowMs - this.#sampledMs) / 1_000;
     this.#sampledMs = nowMs;
+    const previous = this.#previous;
+    this.#previous = this.#metrics.read(this.#metricNames);
+    const [before, after] = await Promise.all([previous, this.#previous]);
     const values = [...this.#measures.values()].map((measure) =>
-      Number(measure(seconds).toPrecision(4)),
+      Number(measure({ before, after, seconds }).toPrecision(4)),
     );
     this.#samples.push([Date.now(), ...values]);
     if (this.#samples.length > keptMs / everyMs) {
@@ -74,64 +100,14 @@ export class Recorder {
 }
 
 /** Not a stream, nor one of `uncountedMethods`. */
-function isPrompt([type = "", , method = ""]: readonly string[]): boolean {
+function isPrompt({ grpc_type: type, grpc_method: method = "" }: Labels): boolean {
   return type === "unary" && !uncountedMethods.has(method);
-}
-
-/** How much counters grew a second, together. */
-function rateOf(metrics: MetricsRegistry, names: readonly string[]): Measure {
-  const total = (): number =>
-    names
-      .flatMap((name) => metrics.seriesOf(name))
-      .reduce((sum, { series }) => sum + ("value" in series ? series.value : 0), 0);
-  let before = total();
-  return (seconds) => {
-    const now = total();
-    const rate = (now - before) / seconds;
-    before = now;
-    return rate;
-  };
-}
-
-/** What 99 of 100 observations since the last sample did not exceed; NaN if there were none. */
-function highOf(
-  metrics: MetricsRegistry,
-  name: string,
-  isCounted: (labels: readonly string[]) => boolean = () => true,
-): Measure {
-  let before: Buckets | undefined;
-  return () => {
-    const histograms = metrics
-      .seriesOf(name)
-      .flatMap(({ labels, series }) =>
-        "cumulative" in series && isCounted(labels) ? [series] : [],
-      );
-    const now = bucketsOf(histograms);
-    const between = bucketsBetween(before, now);
-    before = now;
-    return quantile(between, highShare) ?? Number.NaN;
-  };
-}
-
-/** Of histograms with the same bounds, together. */
-function bucketsOf(histograms: readonly Histogram[]): Buckets | undefined {
-  const [first] = histograms;
-  if (first === undefined) {
-    return undefined;
-  }
-  const counts = first.cumulative();
-  for (const histogram of histograms.slice(1)) {
-    histogram.cumulative().forEach((count, at) => {
-      counts[at] = (counts[at] ?? 0) + count;
-    });
-  }
-  return { bounds: [...first.bounds, Number.POSITIVE_INFINITY], counts };
 }
 
 /** Of one core; a member can use more than one. */
 function cpuShare(): Measure {
   let before = process.cpuUsage();
-  return (seconds) => {
+  return ({ seconds }) => {
     const { user, system } = process.cpuUsage(before);
     before = process.cpuUsage();
     return (user + system) / 1e6 / seconds;

@@ -1,9 +1,10 @@
 // What has happened to the cluster since this member started, as the member sees it: elections,
 // members that come and go, alarms, a slow disk. It looks once a second and remembers the changes.
 
-import { type Histogram, idToHex, type MetricsRegistry, system } from "../../base/index.ts";
+import { type Buckets, idToHex, system } from "../../base/index.ts";
 import type { Alarm, Member, NodeHandle } from "../../node/handle.ts";
 import type { Happening } from "./answers.ts";
+import type { MetricsReader } from "./metrics-reader.ts";
 
 interface Seen {
   readonly leader: bigint;
@@ -15,6 +16,8 @@ interface Seen {
   readonly connected: ReadonlySet<string>;
 }
 
+const linksMetric = "etcd_network_active_peers";
+const walSyncMetric = "etcd_disk_wal_fsync_duration_seconds";
 const everyMs = 1_000;
 const happeningsMax = 500;
 /** A write to the log that takes longer delays everybody. */
@@ -24,14 +27,14 @@ const slowEveryMs = 60_000;
 
 export class Timeline {
   readonly #handle: NodeHandle;
-  readonly #metrics: MetricsRegistry;
+  readonly #metrics: MetricsReader;
   readonly #happenings: Happening[] = [];
   readonly #timer: NodeJS.Timeout;
   #seen: Seen | undefined;
   #slowWrites = 0;
   #toldSlowMs = Number.NEGATIVE_INFINITY;
 
-  constructor(handle: NodeHandle, metrics: MetricsRegistry) {
+  constructor(handle: NodeHandle, metrics: MetricsReader) {
     this.#handle = handle;
     this.#metrics = metrics;
     this.#add("notice", "This member started");
@@ -58,20 +61,22 @@ export class Timeline {
     if (state === undefined) {
       return;
     }
+    const metrics = await this.#metrics.read([linksMetric, walSyncMetric]);
+    const links = metrics.samples(linksMetric).filter(({ value }) => value === 1);
     const { leader, term } = this.#handle.standing;
     const next: Seen = {
       leader,
       term,
       members: new Map(state.members.map((member) => [member.id, member])),
       alarms: new Map(state.alarms.map((alarm) => [`${alarm.kind} ${alarm.memberId}`, alarm])),
-      connected: this.#connected(),
+      connected: new Set(links.map(({ labels }) => labels["Remote"] ?? "")),
     };
     this.#tellLeader(next);
     if (this.#seen !== undefined) {
       this.#tellMembers(this.#seen, next);
       this.#tellAlarms(this.#seen, next);
     }
-    this.#tellSlowDisk();
+    this.#tellSlowDisk(slowIn(metrics.histogram(walSyncMetric)));
     this.#seen = next;
   }
 
@@ -122,10 +127,7 @@ export class Timeline {
     }
   }
 
-  #tellSlowDisk(): void {
-    const slow = this.#metrics
-      .seriesOf("etcd_disk_wal_fsync_duration_seconds")
-      .reduce((sum, { series }) => sum + ("cumulative" in series ? slowIn(series) : 0), 0);
+  #tellSlowDisk(slow: number): void {
     const count = slow - this.#slowWrites;
     const nowMs = performance.now();
     if (count > 0 && nowMs - this.#toldSlowMs > slowEveryMs) {
@@ -133,15 +135,6 @@ export class Timeline {
       this.#slowWrites = slow;
       this.#add("warning", `Slow disk: a write to the log took longer than ${slowWriteSeconds} s`);
     }
-  }
-
-  #connected(): ReadonlySet<string> {
-    const links = this.#metrics.seriesOf("etcd_network_active_peers");
-    return new Set(
-      links.flatMap(({ labels, series }) =>
-        "value" in series && series.value === 1 ? [labels[1] ?? ""] : [],
-      ),
-    );
   }
 
   #add(severity: Happening["severity"], text: string): void {
@@ -163,8 +156,7 @@ function nameOf(members: ReadonlyMap<bigint, Member>, id: bigint): string {
 }
 
 /** Observations above the last bound that is not slow. */
-function slowIn(histogram: Histogram): number {
-  const counts = histogram.cumulative();
-  const at = histogram.bounds.findIndex((bound) => bound >= slowWriteSeconds);
-  return histogram.count - (counts[at] ?? histogram.count);
+function slowIn({ bounds, counts }: Buckets = { bounds: [], counts: [] }): number {
+  const at = bounds.findIndex((bound) => bound >= slowWriteSeconds);
+  return (counts.at(-1) ?? 0) - (counts[at] ?? 0);
 }

@@ -38,7 +38,7 @@ export class ApplyMetrics {
       "quorate_server_apply_faults_total",
       "Faults in the program that Redis and Memcached clients may have noticed.",
     );
-    this.#seconds = registry.histogramFamily(
+    this.#seconds = registry.hotHistogramFamily(
       "etcd_server_apply_duration_seconds",
       "The latency distributions of applying a command, by kind.",
       ["version", "op", "success"],

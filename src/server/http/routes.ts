@@ -13,7 +13,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { Server } from "node:http";
-import type { Logger, MetricsRegistry, WaitMeter } from "../../base/index.ts";
+import type { Logger, WaitMeter } from "../../base/index.ts";
 import type { HttpReply, HttpRequest } from "../../net/http2/contract.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import { BufferedTotal, type UnreadLimits } from "../../net/listener/index.ts";
@@ -36,13 +36,13 @@ import {
 import { DashboardData, type DashboardOptions, dashboardReply } from "../../dashboard/index.ts";
 import { Gateway, type GatewayOptions, serveWebSocket } from "../../protocols/etcd/index.ts";
 import { HealthChecks } from "./health.ts";
-import { registerProcessMetrics } from "./process-metrics.ts";
+import type { PrometheusRegistry } from "../metrics/prometheus-registry.ts";
 import { variablesReply } from "./variables.ts";
 import { type HttpVersions, registerVersions, versionReply } from "./versions.ts";
 
 export interface HttpOptions {
   readonly handle: NodeHandle;
-  readonly metrics: MetricsRegistry;
+  readonly metrics: PrometheusRegistry;
   readonly logger: Logger;
   readonly versions: HttpVersions;
   /** Largest request body, bytes. */
@@ -76,22 +76,20 @@ export interface HttpDoor extends HttpEntrance {
   close(): void;
 }
 
-/** The text format of Prometheus that base/metrics.ts writes. */
 const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
 /** Rendering takes milliseconds, so the requests of one turn share it. */
-function metricsHandler(metrics: MetricsRegistry): HttpHandler {
+function metricsHandler(metrics: PrometheusRegistry): HttpHandler {
   let next: Promise<HttpReply> | undefined;
-  const render = (): HttpReply => {
+  const render = async (): Promise<HttpReply> => {
     next = undefined;
-    return reply(200, metricsContentType, metrics.render());
+    return reply(200, metricsContentType, await metrics.render());
   };
   return () => (next ??= setImmediate().then(render));
 }
 
 export function createHttpDoor(options: HttpOptions): HttpDoor {
   registerVersions(options.metrics, options.versions);
-  const stopSampling = registerProcessMetrics(options.metrics);
   const monitoring = new Map<string, HttpHandler>([
     ...new HealthChecks(options.handle, options.metrics, options.logger).routes(),
     ["/metrics", metricsHandler(options.metrics)],
@@ -111,10 +109,7 @@ export function createHttpDoor(options: HttpOptions): HttpDoor {
   return {
     ...entrance(clientHandlers(routes, access, options, dashboard), options),
     monitoring: entrance({ handle: monitor }, options),
-    close: () => {
-      stopSampling();
-      dashboard?.close();
-    },
+    close: () => dashboard?.close(),
   };
 }
 

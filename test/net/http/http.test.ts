@@ -1,18 +1,19 @@
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { MetricsRegistry, noMember, QuorateError, silentLogger } from "../../../src/base/index.ts";
+import { noMember, QuorateError, silentLogger } from "../../../src/base/index.ts";
+import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
 import { createHttpDoor, type HttpDoor } from "../../../src/server/http/routes.ts";
 import { FakeNode, memberId } from "../../protocols/etcd/fake-node.ts";
 
 let node: FakeNode;
-let metrics: MetricsRegistry;
+let metrics: PrometheusRegistry;
 let door: HttpDoor;
 let port: Server;
 let base: string;
 
 beforeEach(async () => {
   node = new FakeNode();
-  metrics = new MetricsRegistry();
+  metrics = new PrometheusRegistry();
   door = createHttpDoor({
     handle: node,
     metrics,
@@ -44,7 +45,7 @@ describe("/health", () => {
   it("is true when the member can serve a linearizable read", async () => {
     expect(await get("/health")).toEqual([200, '{"health":"true","reason":""}']);
     expect(node.reads.at(-1)).toBe(true);
-    expect(metrics.render()).toContain("etcd_server_health_success 1\n");
+    expect(await metrics.render()).toContain("etcd_server_health_success 1\n");
   });
 
   it("is false while a write to the log does not end, as is /readyz", async () => {
@@ -58,7 +59,7 @@ describe("/health", () => {
     expect(await get("/health")).toEqual([503, '{"health":"false","reason":"RAFT NO LEADER"}\n']);
     expect((await get("/health?serializable=true"))[0]).toBe(200);
     expect(node.reads.at(-1)).toBe(false);
-    expect(metrics.render()).toContain("etcd_server_health_failures 1\n");
+    expect(await metrics.render()).toContain("etcd_server_health_failures 1\n");
   });
 
   it("is false with an alarm, unless that is excluded", async () => {
@@ -102,7 +103,7 @@ describe("/livez and /readyz", () => {
         "[-]non_learner failed: not supported for learner\n\n",
     );
     expect(await get("/livez")).toEqual([200, "ok\n"]);
-    const lines = metrics.render();
+    const lines = await metrics.render();
     expect(lines).toContain('etcd_server_healthcheck{type="readyz",name="non_learner"} 0\n');
     expect(lines).toContain(
       'etcd_server_healthchecks_total{type="livez",name="serializable_read",status="success"} 1\n',

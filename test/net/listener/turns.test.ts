@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { ServerResponse } from "node:http";
 import { connect } from "node:http2";
 import { afterEach, expect, it, vi } from "vitest";
-import { MetricsRegistry } from "../../../src/base/index.ts";
+import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
 import { HttpConnections } from "../../../src/net/http/connections.ts";
 import { MemberData } from "../../../src/protocols/memcached/member-data.ts";
 import { startNode } from "../../../src/server/start-node.ts";
@@ -167,7 +167,7 @@ it("in many requests for the metrics over HTTP/2", async () => {
   await using node = await startNode({ memory: true });
   const session = connect(node.clientUrl);
   await once(session, "remoteSettings");
-  const render = vi.spyOn(MetricsRegistry.prototype, "render");
+  const render = vi.spyOn(PrometheusRegistry.prototype, "render");
   const statuses = Array.from({ length: 50 }, async () => {
     const stream = session.request({ ":path": "/metrics" }).resume();
     const [[headers]] = await Promise.all([once(stream, "response"), once(stream, "end")]);

@@ -4,7 +4,8 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
-import { type Logger, MetricsRegistry, silentLogger } from "../../../src/base/index.ts";
+import { type Logger, silentLogger } from "../../../src/base/index.ts";
+import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
 import { FileMonitor } from "../../../src/node/disk/file-monitor.ts";
 import { createScratchFile } from "../../../src/storage/byte-files.ts";
 import { temporaryDirectory } from "../../storage/wal/wal-fixtures.ts";
@@ -17,7 +18,7 @@ afterEach(() => {
 });
 
 it("warns while there is no room for a copy of the data, and goes on after a failed look", async () => {
-  const registry = new MetricsRegistry();
+  const registry = new PrometheusRegistry();
   const warn = vi.fn<Logger["warn"]>();
   const onFatal = vi.fn<() => void>();
   const freeBytes = vi.fn<() => Promise<number>>().mockRejectedValueOnce(new Error("EMFILE"));
@@ -29,10 +30,7 @@ it("warns while there is no room for a copy of the data, and goes on after a fai
     watch.tick(at * 5_000);
     await setImmediate();
     low.push(
-      registry
-        .render()
-        .match(/(?<=space_low\{directory=")\w+(?="\} 1)/g)
-        ?.join() ?? "",
+      (await registry.render()).match(/(?<=space_low\{directory=")\w+(?="\} 1)/g)?.join() ?? "",
     );
   }
   expect(low).toEqual(["", "", "data", "data,wal", ""]);

@@ -1,11 +1,12 @@
 import { expect, it } from "vitest";
-import { type Logger, MetricsRegistry } from "../../../src/base/index.ts";
+import { type Logger } from "../../../src/base/index.ts";
+import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
 import { ApplyMetrics } from "../../../src/node/metrics/apply-metrics.ts";
 
-it("counts faults, and logs where they arose without what a client has sent", () => {
+it("counts faults, and logs where they arose without what a client has sent", async () => {
   const logged: unknown[][] = [];
   const logger = { error: (...line: unknown[]) => logged.push(line) } as unknown as Logger;
-  const registry = new MetricsRegistry();
+  const registry = new PrometheusRegistry();
   const metrics = new ApplyMetrics(registry, undefined, logger);
   const parse = (): unknown => BigInt("secret\n    at value");
   for (let at = 0; at < 1000; at++) {
@@ -15,7 +16,7 @@ it("counts faults, and logs where they arose without what a client has sent", ()
       metrics.fault("Redis", error, at / 1000);
     }
   }
-  expect(registry.render()).toContain("quorate_server_apply_faults_total 1000");
+  expect(await registry.render()).toContain("quorate_server_apply_faults_total 1000");
   expect(logged.length).toBeLessThan(100);
   const [fields] = logged[0] as [{ readonly stack: readonly string[] }];
   expect(fields).toMatchObject({ op: "Redis", error: "SyntaxError" });

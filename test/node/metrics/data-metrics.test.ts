@@ -1,25 +1,25 @@
 import { expect, it } from "vitest";
-import { MetricsRegistry } from "../../../src/base/index.ts";
+import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
 import { registerDataMetrics } from "../../../src/node/metrics/data-metrics.ts";
 import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
 
 // Alerts, the dashboard and `doctor` compare the two.
-it("tells the size that counts for the quota, without what was overwritten or deleted", () => {
+it("tells the size that counts for the quota, without what was overwritten or deleted", async () => {
   const world = new CommandWorld();
-  const registry = new MetricsRegistry();
+  const registry = new PrometheusRegistry();
   registerDataMetrics(registry, {
     store: () => world.store,
     limits: { bytesMax: 1_000_000, evictionPolicy: "noeviction" },
     read: (read) => read(world.store),
   });
-  const kilobytes = (): number =>
+  const kilobytes = async (): Promise<number> =>
     Math.floor(
-      Number(/^quorate_data_size_in_use_bytes (\d+)/m.exec(registry.render())?.[1]) / 1_000,
+      Number(/^quorate_data_size_in_use_bytes (\d+)/m.exec(await registry.render())?.[1]) / 1_000,
     );
   for (let round = 0; round < 20; round++) {
     world.run("SET", "key", new Uint8Array(100_000));
   }
-  expect(kilobytes()).toBe(100);
+  expect(await kilobytes()).toBe(100);
   world.run("DEL key");
-  expect(kilobytes()).toBe(0);
+  expect(await kilobytes()).toBe(0);
 });

@@ -166,7 +166,7 @@ describe("the client's API version", () => {
     for (const bad of ["3.5\ufffd", "3.5\xff"]) {
       await expect(call(bad)).rejects.toMatchObject({ code: "invalidClientApiVersion" });
     }
-    expect(world.metrics.render()).toContain(
+    expect(await world.metrics.render()).toContain(
       'etcd_server_client_requests_total{type="unary",client_api_version="3.5"} 1\n',
     );
   });
@@ -180,7 +180,7 @@ describe("metrics", () => {
     world.api.onCallEnd(range, 3, 20);
     world.api.onCallEnd("/nobody.Knows/This", 12, 1);
     world.api.onTraffic(100, 300);
-    const text = world.metrics.render();
+    const text = await world.metrics.render();
     const labels = 'grpc_type="unary",grpc_service="etcdserverpb.KV",grpc_method="Range"';
     for (const line of [
       `grpc_server_started_total{${labels}} 1`,

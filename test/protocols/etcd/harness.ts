@@ -3,11 +3,11 @@
 import {
   type Clock,
   concatBytes,
-  MetricsRegistry,
   SeededRng,
   silentLogger,
   type Timer,
 } from "../../../src/base/index.ts";
+import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
 import { type Api, type ApiOptions, createApi } from "../../../src/protocols/etcd/index.ts";
 import type {
   CallContext,
@@ -60,7 +60,7 @@ export class ManualClock implements Clock {
 export interface World {
   readonly node: FakeNode;
   readonly clock: ManualClock;
-  readonly metrics: MetricsRegistry;
+  readonly metrics: PrometheusRegistry;
   readonly requests: Requests;
   readonly api: Api;
   /** A unary call; resolves with the joined reply. */
@@ -74,7 +74,7 @@ export type WorldOptions = Partial<ApiOptions> &
 export function makeWorld(options: WorldOptions = {}): World {
   const node = options.handle ?? new FakeNode();
   const clock = new ManualClock();
-  const metrics = new MetricsRegistry();
+  const metrics = new PrometheusRegistry();
   const shared = { handle: node, clock, logger: silentLogger };
   const requests = new Requests({ ...shared, requestBytesMax: 1024 * 1024, ...options });
   const api = createApi({

@@ -87,7 +87,7 @@ export class RpcMetrics {
   constructor(registry: MetricsRegistry, slow: SlowRequests) {
     this.#slow = slow;
     const requests = new RequestMetrics(registry, names);
-    this.#durations = registry.histogramFamily(
+    this.#durations = registry.hotHistogramFamily(
       "etcd_server_request_duration_seconds",
       "Time to answer a request, by type, seconds.",
       ["type", "success"],

@@ -82,7 +82,7 @@ class Kv {
     this.#timed = new TimedPuts(api);
     this.#largeWrites = new LargeWrites(api.clock, api.options.metrics);
     this.#clock = api.clock;
-    const seconds = api.options.metrics.histogramFamily(
+    const seconds = api.options.metrics.hotHistogramFamily(
       "etcd_server_range_duration_seconds",
       "The latency distributions of evaluating a range, without the wait for its turn.",
       ["success"],
