@@ -8,7 +8,7 @@ export interface ThreadSettings {
   /** One number in shared memory, which the main thread raises at each tick. */
   readonly ticks: Int32Array;
   readonly tickMs: number;
-  /** Beyond so many missed ticks the main thread is taken to be in a loop without end. */
+  /** After so many missed ticks the main thread counts as hung. */
   readonly missedTicksMax: number;
 }
 
@@ -23,7 +23,7 @@ export interface ThreadOrder {
   };
 }
 
-/** What the thread tells when a connection has ended. */
+/** What the thread reports when a connection has ended. */
 export interface Closing {
   readonly serial: number;
   readonly reason: string;

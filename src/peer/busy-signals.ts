@@ -1,9 +1,9 @@
-// Tells other members that this one is alive while its main thread is busy, whatever with
+// Sends heartbeats from a worker thread while the main thread is blocked
 // (docs/decisions/one-thread.md).
 //
-// A second thread watches the ticks. When they stay out while the process computes, it sends a byte
-// in place of each, on connections of its own: those of the main thread cannot be shared, and over
-// TLS they take only one write in a turn of the event loop.
+// The worker watches the ticks. When they stop while the process computes, it sends a byte in place
+// of each, on connections of its own: those of the main thread cannot be shared, and over TLS they
+// take only one write in a tick of the event loop.
 
 import { Worker } from "node:worker_threads";
 import { idToHex, type MemberId } from "../base/index.ts";
@@ -40,7 +40,7 @@ export class BusySignals {
   readonly #ticks = new Int32Array(new SharedArrayBuffer(4));
   readonly #connections = new Map<MemberId, Connection>();
   #lastSerial = 0;
-  /** Started when there is somebody to tell. */
+  /** Started when there is a peer to signal. */
   #thread: Worker | undefined;
   #hasFailed = false;
 
@@ -48,7 +48,10 @@ export class BusySignals {
     this.#context = context;
   }
 
-  /** The main thread runs. If it is not back within `tickMs`, the members of `links` are told. */
+  /**
+   * Marks the main thread as running. If it is not back within `tickMs`, the peers of `links` are
+   * signalled.
+   */
   tick(links: ReadonlyMap<MemberId, AcceptedLink>, tickMs: number): void {
     Atomics.add(this.#ticks, 0, 1);
     for (const to of this.#connections.keys()) {

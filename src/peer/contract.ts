@@ -24,7 +24,7 @@ export interface OutgoingFrame {
   /** 0 to 255; its meaning belongs to whoever sends and receives. */
   readonly type: number;
   readonly parts: readonly Uint8Array[];
-  /** May be given up, oldest first, when the peer is too slow; others go last. */
+  /** May be dropped, oldest first, when the peer is too slow. Other frames go last. */
   readonly droppable: boolean;
 }
 
@@ -34,10 +34,10 @@ export interface IncomingFrame {
 }
 
 /**
- * Why a link was refused; told to the other side and counted. `diskLost`, `diskSetBack`: by what
- * the other says of itself it has not the data that it had before. `featureLevel`: it runs a version
- * that does not know all that the cluster uses. `origin`: it did not begin with the same data.
- * `unverified`: the member that it claims to be has not confirmed that (dialback.ts).
+ * Why a link was refused; it is sent to the peer and counted. `diskLost`, `diskSetBack`: the peer
+ * has lost data that it had. `featureLevel`: its version does not know the cluster's level.
+ * `origin`: it did not begin with the same data. `unverified`: the member that it claims to be has
+ * not confirmed that (dialback.ts).
  */
 export type RefusalReason =
   | "protocolVersion"
@@ -52,15 +52,15 @@ export type RefusalReason =
   | "origin"
   | "unverified";
 
-/** Takes what a member says of itself; resolves with a reason when its link is to be refused. */
+/** Validates a peer's introduction; resolves with a reason if its link is to be refused. */
 export type IntroductionJudge = (introduction: Uint8Array) => Promise<RefusalReason | undefined>;
 
 export interface PeerHandlers {
-  /** What this member says of itself, first on each link for messages. */
+  /** This member's introduction, which is sent first on each link for messages. */
   introduction(): Uint8Array;
   /**
-   * A link for messages is open, and `from` has not been asked yet what it is. What follows its
-   * introduction on the link is handed on once the judge has accepted that.
+   * Called when a link for messages opens, before `from` introduces itself. Its further frames are
+   * delivered once the validator has accepted the introduction.
    */
   expectIntroduction(from: MemberId): IntroductionJudge;
   /** `id` does not know introductions: it runs release 0.1. */
@@ -87,7 +87,7 @@ export interface PeerHandlers {
   isOutdated(id: MemberId): boolean;
 }
 
-/** What an operator may see of the link to one peer. */
+/** The status of the link to one peer, for operators. */
 export interface PeerLinkStatus {
   readonly id: MemberId;
   readonly connected: boolean;
@@ -102,7 +102,7 @@ export interface PeerLinkStatus {
 export interface PeerMetrics {
   sent(to: MemberId, bytes: number): void;
   received(from: MemberId, bytes: number): void;
-  /** Frames given up. */
+  /** Frames that were dropped. */
   sendFailed(to: MemberId, frames: number): void;
   /** A link dropped for what arrived on it. */
   receiveFailed(from: MemberId): void;
@@ -120,13 +120,19 @@ export interface PeerNetwork {
   start(handlers: PeerHandlers): Promise<void>;
   /** The other members; links to those no longer named are closed. Also before `start`. */
   setPeers(peers: readonly PeerAddress[]): void;
-  /** Says `introduction` again on every link: what it tells has changed. */
+  /** Sends `introduction` again on every link, after it has changed. */
   introduce(): void;
-  /** Frames of one turn leave in one write. A caller that `setPeers` did not name is answered too. */
+  /**
+   * The frames of one event loop tick are coalesced into one write. A caller that `setPeers` did
+   * not name is answered too.
+   */
   send(to: MemberId, frame: OutgoingFrame): void;
-  /** For a turn that takes long: what was sent so far leaves now, as far as the system takes it. */
+  /** For a long tick: writes what was sent so far now, as far as the socket takes it. */
   flush(): void;
-  /** To be called every `tickMs`. While this member is too busy for that, `listeners` are told. */
+  /**
+   * To be called every `tickMs`. While this member is too busy for that, `listeners` get busy
+   * signals.
+   */
   tick(listeners: readonly MemberId[], tickMs: number): void;
   /**
    * Calls a peer; `kind` is 0 to 254. Rejects with PeerError: unreachable, timed out, or failed on the other

@@ -1,6 +1,6 @@
-// Tells members from strangers where there are no certificates (docs/decisions/member-identity.md).
+// Authenticates peers without certificates, by dialback (docs/decisions/member-identity.md).
 //
-// A caller shows a key that it has made for this member. This member connects to the peer URL of
+// A caller presents a key that it has made for this member. This member connects to the peer URL of
 // the member that the caller claims to be, and asks whether the key is its own.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
@@ -8,7 +8,7 @@ import { idToHex, type MemberId } from "../base/index.ts";
 import { dial } from "./handshake.ts";
 import { helloTo, type LinkContext } from "./link-context.ts";
 
-/** Who must prove itself, and where members are. */
+/** Whether callers must authenticate, and where members are. */
 export interface DialbackRules {
   isRequired(): boolean;
   /** Where other members say that `id` is, for when this one's list is behind. Never rejects. */

@@ -1,6 +1,6 @@
-// A socket that sends and receives frames. All frames of one turn of the event loop are sent in
-// one write. Frames that the socket does not accept at once wait in a bounded queue, where they
-// can still be dropped.
+// A socket that sends and receives frames. The frames of one event loop tick are coalesced into one
+// write. Frames that the socket does not accept at once wait in a bounded queue, where they can
+// still be dropped.
 
 import type { Socket } from "node:net";
 import { DecodeError, writeU32 } from "../base/index.ts";
@@ -23,9 +23,9 @@ export interface FrameSocketEvents {
   onPartOfFrame?(): void;
   onReceived(bytes: number): void;
   onSent(bytes: number): void;
-  /** Frames were given up because the queue was full. */
+  /** Frames were dropped because the queue was full. */
   onDropped(frames: number): void;
-  /** Once; nothing happens after it. DecodeError when the other side sent nonsense. */
+  /** Called once, and last. With DecodeError if the peer sent malformed data. */
   onClosed(error: Error | undefined): void;
 }
 
@@ -117,7 +117,7 @@ export class FrameSocket {
     }
   }
 
-  /** Hands on no further frame until `release`, not even one that has arrived. */
+  /** Delivers no further frame until `release`, not even one that has arrived. */
   hold(): void {
     this.#isHeld = true;
     this.#socket.pause();
@@ -165,7 +165,7 @@ export class FrameSocket {
     return this.#queuedBytes + sizeBytes <= queueBytesMax;
   }
 
-  /** Hands the queue to the socket, as far as that has room. */
+  /** Writes the queue to the socket, as far as its buffer takes it. */
   flush(): void {
     const socket = this.#socket;
     if (this.#queue.length === 0 || this.#isClosed || socket.writableLength >= socketBytesMax) {

@@ -159,7 +159,7 @@ function requireMagic(bytes: Uint8Array): void {
   }
 }
 
-/** The head of a frame, with room behind it for the first `extraBytes` of its body. */
+/** The head of a frame, with space behind it for the first `extraBytes` of its body. */
 export function frameHead(kind: FrameKind, extraBytes = 0): Uint8Array {
   const head = new Uint8Array(frameHeadBytes + extraBytes);
   head[4] = kind;
@@ -182,7 +182,7 @@ export function readMessage(body: Uint8Array): IncomingFrame {
   return { type, bytes: body.subarray(1) };
 }
 
-/** Bytes as they arrive, taken out in pieces of the reader's choice. */
+/** A queue of received chunks, from which any number of bytes can be taken. */
 export class ByteQueue {
   #chunks: Uint8Array[] = [];
   #offset = 0;

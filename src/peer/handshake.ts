@@ -28,7 +28,7 @@ export interface OpenSocket {
   readonly received: ByteQueue;
 }
 
-/** The other side answered, and will not have us. */
+/** The peer has refused the link. */
 export class RefusedError extends PeerError {
   override name = "RefusedError";
   readonly refusal: RefusalReason;
@@ -76,8 +76,8 @@ export async function dial(
 }
 
 /**
- * Hears who is calling and lets `judge` decide. Undefined when the caller was refused or said
- * nothing of sense; then the socket is on its way out.
+ * Reads the caller's hello, and lets `validate` decide. Undefined if the caller was refused or its
+ * hello is malformed; the socket is closing then.
  */
 export async function welcome(
   socket: Socket,

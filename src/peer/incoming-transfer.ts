@@ -11,7 +11,7 @@ import { StallWatch, stallMsMax } from "./stall-watch.ts";
 
 /** Chunks that wait for the reader before the socket is paused. */
 const waitingChunksMax = 4;
-/** A sign of life to the sender, also while the disk is slow. */
+/** The interval of keep-alives to the sender, which go on while the disk is slow. */
 const signOfLifeMs = 5_000;
 
 export class IncomingTransfer implements AsyncIterable<Uint8Array> {

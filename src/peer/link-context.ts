@@ -1,4 +1,4 @@
-// What all parts of the network share.
+// The dependencies that all links of a member share.
 
 import type { Clock, ClusterId, Logger, MemberId, Rng } from "../base/index.ts";
 import type { PeerHandlers, PeerMetrics } from "./contract.ts";

@@ -1,5 +1,5 @@
-// The connection on which this member sends messages and calls to one other member. It reconnects
-// after growing pauses; a call from the peer ends the pause. Pings measure the round-trip time and
+// The connection on which this member sends messages and calls to one peer. It reconnects with
+// exponential backoff, which a call from the peer cuts short. Pings measure the round-trip time and
 // detect dead connections.
 
 import { DecodeError, idToHex, readU32, writeU32 } from "../base/index.ts";
@@ -30,7 +30,7 @@ const pauseMsMax = 1000;
 const pingIntervalMs = 1000;
 /** A link on which nothing came back for this long is dead. */
 const silenceMsMax = 4000;
-/** Frames kept while the first attempt, or the one after a pause, is under way. */
+/** Frames that are buffered while the link is dialing. */
 const earlyFramesMax = 256;
 
 interface EarlyFrame {
@@ -66,7 +66,7 @@ export class OutgoingLink {
   #pingNumber = 0;
   readonly #silence = new Silence(silenceMsMax, pingIntervalMs);
   #roundTripMs: number | undefined;
-  /** The failure told last, so that a peer that stays away fills no log. */
+  /** The failure logged last, so that a peer that stays down does not fill the log. */
   #toldFailure = "";
 
   constructor(peer: PeerAddress, context: LinkContext) {
@@ -111,7 +111,7 @@ export class OutgoingLink {
     });
   }
 
-  /** Says what this member is; also when it has been said before. */
+  /** Sends this member's introduction, also a repeated one. */
   introduce(): void {
     if (this.#state.kind === "connected") {
       const introduction = this.#context.handlers.introduction();
@@ -172,7 +172,7 @@ export class OutgoingLink {
     return false;
   }
 
-  /** Tells of lost frames once a turn, and never from within `send`. */
+  /** Reports lost frames once in a tick, and never from within `send`. */
   #lost(frames: number): void {
     if (frames > 0) {
       this.#context.metrics.sendFailed(this.#to, frames);

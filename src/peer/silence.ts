@@ -1,11 +1,11 @@
-// Tells when a peer has been silent for too long. It counts looks, and not time: after this process
-// has stood still its timers run first, while what the peer has sent meanwhile is still unread.
+// Detects a peer that has been silent for too long. It counts checks, not time: after a process
+// pause the timers run first, while what the peer has sent meanwhile is still unread.
 
 export class Silence {
   readonly #looksMax: number;
   #looks = 0;
 
-  /** It is looked at every `intervalMs`. */
+  /** It is checked every `intervalMs`. */
   constructor(silenceMsMax: number, intervalMs: number) {
     this.#looksMax = silenceMsMax / intervalMs;
   }
@@ -14,7 +14,7 @@ export class Silence {
     this.#looks = 0;
   }
 
-  /** True when it is too long. */
+  /** True if the peer has been silent for too long. */
   look(): boolean {
     return ++this.#looks > this.#looksMax;
   }

@@ -1,6 +1,6 @@
-// Keeps members in touch while DNS is slow or down, as resolvers do by RFC 8767. With a first name
-// server that is dead each lookup takes five seconds, longer than a member waits for a link. And
-// DNS may itself depend on this cluster.
+// Serves stale DNS answers while DNS is slow or down, as resolvers do by RFC 8767. With a dead
+// first name server each lookup takes five seconds, longer than a member waits for a link. And DNS
+// may itself depend on this cluster.
 
 import { ADDRCONFIG, type LookupAddress, promises as dns } from "node:dns";
 import type { LookupFunction } from "node:net";

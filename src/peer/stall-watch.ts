@@ -1,4 +1,4 @@
-// Closes connections on which nothing has moved for too long.
+// An idle timeout for state transfers.
 
 import type { Timer } from "../base/index.ts";
 import type { LinkContext } from "./link-context.ts";

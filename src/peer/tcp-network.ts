@@ -31,11 +31,11 @@ import { PeerError } from "./peer-error.ts";
 import { tcpTransport } from "./transport.ts";
 import type { PeerListener, PeerTransport } from "./transport.ts";
 
-/** Sockets that have not shaken hands yet; more are turned away. */
+/** Sockets in their handshake; further ones are closed. */
 const strangersMax = 128;
 /** All sockets of the peer port, with those that speak HTTP or nothing yet. */
 const socketsMax = 1024;
-/** Whoever says nothing for this long is let go, milliseconds. */
+/** A socket that sends nothing for this long is closed. */
 const firstBytesMsMax = 3_000;
 
 const unverifiedAdvice =
@@ -54,7 +54,7 @@ export interface TcpPeerNetworkConfig {
   readonly metrics: PeerMetrics;
   /** Answers plain HTTP on the peer port, and is closed with it. Without it HTTP is refused. */
   readonly http?: HttpServer | undefined;
-  /** Without them any caller is believed. */
+  /** Without them any caller is trusted. */
   readonly dialback?: DialbackRules | undefined;
   /** TCP unless told. */
   readonly transport?: PeerTransport | undefined;
@@ -72,7 +72,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   readonly #sockets = new Set<Socket>();
   #strangers = 0;
   readonly #dialback = new Dialback();
-  /** Were let in while nobody had to prove itself. */
+  /** Accepted while no authentication was required. */
   readonly #unverified = new WeakSet<Socket>();
   readonly #closing = new AbortController();
   readonly #heardAtMs = new Map<MemberId, number>();
@@ -197,7 +197,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     );
   }
 
-  /** For when callers must prove themselves from now on. Members call again at once. */
+  /** Called when authentication becomes required. Members reconnect at once. */
   closeUnverified(): void {
     for (const socket of this.#sockets) {
       if (this.#unverified.has(socket)) {

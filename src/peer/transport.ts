@@ -1,4 +1,4 @@
-// Where sockets come from: plain TCP for http URLs, TLS (tls-transport.ts) for https ones.
+// Creates the sockets to peers: TCP for http URLs, TLS (tls-transport.ts) for https ones.
 
 import { connect, createServer, Socket } from "node:net";
 import type { Server } from "node:net";

@@ -32,8 +32,8 @@ const sortOrders: Readonly<Record<number, RequestedRange["sortOrder"]>> = {
 };
 
 /**
- * The last two arguments bound what is looked at in one go (`RangeQuery` in mvcc/contract.ts). Front
- * doors refuse unknown sort options; here they mean the default.
+ * The last two arguments bound one chunk of the read (`RangeQuery` in mvcc/contract.ts). Front ends
+ * refuse unknown sort options; here they mean the default.
  */
 export function toRangeQuery(
   request: RangeRequest,

@@ -1,6 +1,6 @@
-// How a put asks for a key that ends by itself: its lease is a negative number, -60 for 60 seconds.
-// Every client of the API can say that, also in a transaction. A server that does not know it finds
-// no such lease, and refuses the put instead of writing a key that stays for ever.
+// Puts with a time to live: the lease is a negative number, -60 for 60 seconds. Every client of the
+// API can send that, also in a transaction. A server that does not know the convention finds no
+// such lease, and refuses the put instead of writing a key that never expires.
 
 import { leaseTtlSecondsMax } from "../base/index.ts";
 import type { PutRequest, RequestOp, TxnRequest } from "./generated/index.ts";

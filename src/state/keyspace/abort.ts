@@ -1,6 +1,8 @@
+// The error by which a Redis command rolls back its transaction.
+
 import { StacklessError } from "../../base/index.ts";
 
-/** Thrown to take back all that a part of an operation has done; a result, and no fault. */
+/** Rolls back all that a part of an operation has done. It is a result, not a fault. */
 export class Abort extends StacklessError {
   /** What the client is told, in the terms of its protocol. */
   readonly reason: Error;

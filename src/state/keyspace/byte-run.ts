@@ -1,5 +1,5 @@
-// Very many strings end to end. An array of its own for each would take ten times the memory, and
-// longer than all else that is done with them.
+// Many byte strings packed end to end in one buffer. An array for each would take ten times the
+// memory, and more time than all other work on them.
 
 import { putPart } from "../../base/index.ts";
 import type { TakePart } from "./data-store.ts";
@@ -54,7 +54,7 @@ export class ByteRun {
     return end - start;
   }
 
-  /** Keeps the first `count`. Views of the others become void. */
+  /** Keeps the first `count`. Views of the others become invalid. */
   truncate(count: number): void {
     this.#end = this.startOf(count);
     this.#count = count;

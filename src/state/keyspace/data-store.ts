@@ -1,10 +1,10 @@
-// What the data types need of the data store.
+// The interface of the data store that the data types use.
 
 import type { LeaseId } from "../../base/index.ts";
 
 export type { DataReader } from "../mvcc/contract.ts";
 
-/** Is shown a part of some bytes, which is good only until it returns. */
+/** Receives a range of some bytes, which is valid only until it returns. */
 export type TakePart = (bytes: Uint8Array, start: number, end: number) => void;
 
 /** The part of a transaction that changes records. */
@@ -15,9 +15,9 @@ export interface DataWriter {
   /** No key begins with `prefix`, nor ever has: what is written there costs less then. */
   expectNewKeys?(prefix: Uint8Array): void;
   /**
-   * So many records will be read and written for sure. Where work is bounded, too much is refused
-   * here, before most of it is done in vain. It must not be more than earlier versions do, since
-   * they refuse it in the end.
+   * Announces reads and writes that are certain. Where work is bounded, too much is refused here,
+   * before most of it is done in vain. It must not exceed what release 0.2 does, which refuses only
+   * in the end.
    */
   expect?(reads: number, writes: number): void;
   /** To be called about every millisecond of work. It changes nothing, and does not throw. */

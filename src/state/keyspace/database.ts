@@ -1,4 +1,4 @@
-// One of the numbered databases in a transaction, or in a read.
+// One of the numbered databases, within a transaction or a read.
 
 import {
   copyOfPart,
@@ -33,7 +33,7 @@ export class WrongTypeError extends Error {
   override name = "WrongTypeError";
 }
 
-/** Hears of each key that is used, and whether it exists. */
+/** Called for each key that is used, with whether it exists. */
 export type OnUse = (hash: number, exists: boolean, key: Uint8Array, databaseIndex: number) => void;
 
 export interface NamePattern {
@@ -41,13 +41,13 @@ export interface NamePattern {
 }
 
 export interface ScannedKeys {
-  /** Where to go on; 0 at the end. */
+  /** The cursor of the next call; 0 at the end. */
   readonly cursor: number;
   readonly keys: readonly Uint8Array[];
 }
 
 export class Database {
-  /** What its keys are stored under. */
+  /** The prefix of its keys in the store. */
   readonly space: number;
   readonly #store: CollectionStore;
   readonly #reader: DataReader;
@@ -123,7 +123,7 @@ export class Database {
     return made;
   }
 
-  /** For who will not ask for the value: that of a string then stays on the disk. */
+  /** The type without the value: that of a string then stays on the disk. */
   typeAlone(key: Uint8Array): DataType | undefined {
     return this.#entry(key, false).type;
   }
@@ -156,7 +156,7 @@ export class Database {
     return text;
   }
 
-  /** The same for who looks at few of its bytes: in a transaction it counts once. */
+  /** The same for a caller that reads few of its bytes: in a transaction it counts once. */
   stringToProbe(key: Uint8Array): Uint8Array | undefined {
     return this.#stringEntry(key)?.probedText;
   }
@@ -214,8 +214,7 @@ export class Database {
   }
 
   /**
-   * What most reads want, without an entry that would be of use to nobody after them. `notPlain`
-   * for a key of which only its entry can tell.
+   * The fast path of most reads, which makes no `KeyEntry`. `notPlain` for a key that needs one.
    */
   plainString(key: Uint8Array): Uint8Array | undefined | typeof notPlain {
     const hash = hashOf(key);
@@ -266,12 +265,12 @@ export class Database {
     return new HashFields(this.collection(key, "hash"), this.#expiredMs);
   }
 
-  /** Those of a string that exists. */
+  /** Of a string that exists. */
   marksOf(key: Uint8Array): StringMarks {
     return this.#entry(key).marks;
   }
 
-  /** `setString` removes them. */
+  /** `setString` removes it. */
   setMarks(key: Uint8Array, marks: StringMarks): void {
     this.#entry(key).marks = marks;
   }
@@ -369,8 +368,8 @@ export class Database {
   }
 
   /**
-   * Of a string that exists: the one in its marks, or else when its value was written, whatever was
-   * done to its deadline since. 0 when that was in this transaction.
+   * Of a string that exists: the one in its metadata, or else the revision that wrote its value,
+   * whatever was done to its deadline since. 0 if that was in this transaction.
    */
   casOf(key: Uint8Array): Cas {
     const { marks, isChanged, head } = this.#entry(key);

@@ -71,19 +71,19 @@ export class KeyEntry {
   #isChanged = false;
   #isCounted = false;
   readonly #store: CollectionStore;
-  /** What its record says now, beside the value. */
+  /** What its record holds now, beside the value. */
   #storedDeadlineMs = 0;
   #storedDueMs = 0;
   #storedId = 0;
   #isStored = false;
   /** Whether there was such a key when `hasAppeared` was asked last. */
   #wasThere = false;
-  /** Its record is of a key that has expired, of which nobody has been told. */
+  /** Its record is of an expired key, for which no notification was sent yet. */
   #isExpired = false;
 
   /**
-   * A key whose deadline is up to `expiredMs` is gone, though its record is still there. Who
-   * `wantsValue` for sure saves a search.
+   * A key whose deadline is up to `expiredMs` is gone, though its record is still there.
+   * `wantsValue` saves a second search.
    */
   constructor(store: CollectionStore, head: Uint8Array, expiredMs: number, wantsValue = false) {
     this.#store = store;
@@ -176,8 +176,8 @@ export class KeyEntry {
   }
 
   /**
-   * Only for a string. Undefined in a trial run that misses it: then the key must look as if it did
-   * not exist, since whoever keeps what it has made of the text would keep something wrong.
+   * Only for a string. Undefined in a dry run that misses it: then the key must look absent, or a
+   * caller would cache a wrong value.
    */
   get text(): Uint8Array | undefined {
     if (this.#isInPieces) {
@@ -188,13 +188,13 @@ export class KeyEntry {
     return text;
   }
 
-  /** Makes it a string without marks, whatever it was; the deadline stays if there was a key. */
+  /** Makes it a string without metadata, whatever it was. An existing key keeps its deadline. */
   set text(text: Uint8Array) {
     this.#store.work.keep(0, text.length);
     this.#setText(text);
   }
 
-  /** As `text`, for who looks at few of its bytes. */
+  /** As `text`, for a caller that reads few of its bytes. */
   get probedText(): Uint8Array | undefined {
     return this.#isInPieces || this.#whole() === undefined ? this.text : this.#loaded();
   }
@@ -215,7 +215,10 @@ export class KeyEntry {
     return this.#text;
   }
 
-  /** As `#whole`, for who uses a part. All of it is in memory from then on, which counts once. */
+  /**
+   * As `#whole`, for a caller that uses a part. All of it is in memory from then on, which counts
+   * once.
+   */
   #loaded(): Uint8Array {
     const text = this.#whole() ?? emptyBytes;
     this.#store.work.read(0, this.#isCounted ? 0 : text.length);
@@ -280,8 +283,8 @@ export class KeyEntry {
   }
 
   /**
-   * Writes a part of a string, which is longer then if it must be. What lies between is zero.
-   * Without a key there is one then. Marks go, as with another text.
+   * Writes a range of a string, which is created or padded with zeros as needed. Its metadata is
+   * dropped.
    */
   writeText(offset: number, part: Uint8Array): void {
     if (!this.#isInPieces) {
@@ -346,7 +349,7 @@ export class KeyEntry {
     return this.#stored();
   }
 
-  /** The collection that the record tells of, or what it is now. */
+  /** The stored collection, with its changes. */
   #stored(): Collection {
     if (this.#collection === undefined) {
       const [id, dueMs] = [this.#storedId, this.#storedDueMs];
@@ -435,7 +438,7 @@ export class KeyEntry {
     }
   }
 
-  /** Keeps an index of times. */
+  /** Updates an index of deadlines. */
   #moveRow(keyOf: typeof deadlineKey, fromMs: number, toMs: number): void {
     const { writer } = this.#store;
     if (fromMs !== toMs && fromMs !== 0) {

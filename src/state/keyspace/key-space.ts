@@ -34,7 +34,7 @@ export const commonDatabase: number = databasesMax;
 export const scriptDatabase: number = databasesMax + 1;
 /** And one for their libraries of functions. */
 export const functionDatabase: number = databasesMax + 2;
-/** And one for commands under way: clients that wait for elements, and drafts of large results. */
+/** And one for commands in progress: blocked clients, and the staging keys of large results. */
 export const transientDatabase: number = databasesMax + 3;
 const databaseCount = databasesMax + 4;
 
@@ -61,9 +61,9 @@ export class KeySpace implements StateClock {
   readonly reader: DataReader;
   readonly clockMs: number;
   readonly clockOffsetMs: number;
-  /** Without a bound until somebody sets one. */
+  /** Unbounded until a caller sets a bound. */
   readonly work: Work;
-  /** Hears of each expired key that the transaction removes or replaces, before it does. */
+  /** Called for each expired key, before the transaction removes or replaces it. */
   onExpired: ((databaseIndex: number, key: Uint8Array) => void) | undefined;
   /** What the transaction has discarded, in its order, as `discardOf` names it. */
   discarded: number[] | undefined;

@@ -1,5 +1,5 @@
-// The clock and the places of the databases, for reads: they are looked up once for each revision
-// of the store instead of once for each read.
+// Caches the clock and the key prefixes of the databases for reads. They are looked up once for
+// each revision of the store, not once for each read.
 
 import type { DataReader } from "./data-store.ts";
 import type { OnUse } from "./database.ts";
@@ -10,7 +10,7 @@ export class KnownPlaces {
   #known: KeySpace | undefined;
   #revision = 0;
 
-  /** `onUse` is told of the keys that are read here. */
+  /** `onUse` is called for the keys that are read here. */
   constructor(onUse?: OnUse) {
     this.#onUse = onUse;
   }

@@ -1,5 +1,5 @@
-// Very many numbers, kept in pieces. A single array is copied whenever it grows, which for ten
-// million holds up the member for some tenths of a second.
+// A chunked array of numbers. A single array is copied whenever it grows, which for ten million
+// blocks the event loop for some tenths of a second.
 
 const pieceBits = 13;
 const pieceMask = (1 << pieceBits) - 1;

@@ -13,7 +13,7 @@ import { readU48, spaceKey, writeU48 } from "./records.ts";
 const firstAt = 14;
 /** The hash of the key, and the id. */
 const reservationBytes = 12;
-/** Of one database. The oldest gives way: its member has probably failed before it released it. */
+/** Of one database. The oldest is dropped: its member has probably failed before it released it. */
 const reservationsMax = 256;
 
 interface Reservation {

@@ -1,9 +1,9 @@
-// Counts what commands do with keys that are in memory, so that one which would keep the member
-// busy for long, or fill its memory, can be ended. Counting records is not enough for that: one
-// record may have megabytes or a hundred elements, and a script may use it again and again.
+// Meters the CPU work of commands, like gas, so that one which would block the member or fill its
+// memory can be ended. Counting records is not enough: one record may have megabytes or a hundred
+// elements, and a script may use it again and again.
 //
 // The unit is a step, some 10 nanoseconds. All members must count the same for a command of the
-// log, so nothing is counted that depends on what a member has cached.
+// log, so nothing is counted that depends on a member's caches.
 
 import { storedKeyBytesMax } from "../../base/index.ts";
 
@@ -18,7 +18,7 @@ const keptBytesPerStep = 4;
 /** About a millisecond. */
 const stepsPerReport = 100_000;
 
-/** Thrown beyond a bound on the work of a command; a result, and no fault. */
+/** Thrown when a command exceeds its work limit. It is a result, not a fault. */
 export class TooMuchWork extends Error {
   override name = "TooMuchWork";
 }
@@ -56,7 +56,7 @@ export class Work {
     return Math.ceil((this.#stepsMax - this.steps + 1) / stepsPerComparison);
   }
 
-  /** What follows may take so many steps. */
+  /** Limits what follows to so many steps. */
   allow(steps: number): void {
     this.#stepsMax = this.steps + steps;
   }

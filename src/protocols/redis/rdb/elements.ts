@@ -1,4 +1,4 @@
-// The elements of a value, without holding all of them. Compressed, a megabyte may have tens of
+// Lazy iteration over the elements of an RDB value. A compressed megabyte may hold tens of
 // millions, and each would take a hundred bytes of memory.
 
 import { RdbReader } from "./rdb-reader.ts";
@@ -13,8 +13,8 @@ const keptMax = 4_096;
 const keptBytesMax = 64 * 1024;
 
 /**
- * Walks through all that `read` gives, so that faults show now and `reader` stands behind them.
- * Those of a large value are unpacked anew for each later walk.
+ * Iterates over all that `read` gives, so that errors show now and `reader` stands behind the
+ * elements. Those of a large value are unpacked again for each later iteration.
  */
 export function readElements<T>(
   reader: RdbReader,

@@ -1,5 +1,4 @@
-// Writes a file as Redis saves it ("dump.rdb"), in pieces. Redis 7.0 and later load it, and so does
-// `savedKeys`.
+// Writes an RDB file ("dump.rdb") in chunks. Redis 7.0 and later load it, and so does `savedKeys`.
 
 import { ByteWriter, concatBytes } from "../../../base/index.ts";
 import { Checksum } from "./checksum.ts";

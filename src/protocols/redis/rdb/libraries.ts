@@ -1,10 +1,10 @@
-// Libraries of functions: their codes one after the other, as FUNCTION DUMP and files have them.
+// Function libraries in RDB: their source texts in sequence, as in FUNCTION DUMP and in files.
 
 import { concatBytes } from "../../../base/index.ts";
 import { RdbReader, RdbFormatError, type UnpackingMeter } from "./rdb-reader.ts";
 import { readString, stringBytes } from "./strings.ts";
 
-/** Stands before each. */
+/** Precedes each library. */
 export const libraryMark = 245;
 
 export function libraryBytes(codes: readonly Uint8Array[]): Uint8Array {

@@ -1,4 +1,4 @@
-// Reads a file of any size in pieces, and keeps its checksum.
+// Reads a file of any size in chunks, and computes its checksum.
 
 import { emptyBytes } from "../../../base/index.ts";
 import { RdbFormatError } from "./rdb-reader.ts";
@@ -58,7 +58,7 @@ export class PieceReader {
     }
   }
 
-  /** The bytes that `pass` passes, behind `head`; undefined when they are too many. */
+  /** The bytes that `pass` consumes, behind `head`; undefined if they are too many. */
   keep(pass: () => void, head: Uint8Array = emptyBytes): Uint8Array | undefined {
     const kept = [head];
     this.#kept = kept;

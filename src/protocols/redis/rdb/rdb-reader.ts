@@ -2,12 +2,12 @@
 
 import { ByteReader } from "../../../base/index.ts";
 
-/** What was read is not what Redis writes. */
+/** The input is not valid RDB. */
 export class RdbFormatError extends Error {
   override name = "RdbFormatError";
 }
 
-/** Hears of what is about to be unpacked, and may throw to end that. */
+/** Is told what is about to be unpacked, and may throw to prevent that. */
 export interface UnpackingMeter {
   /** Elements are unpacked and checked as they are walked, which is possible once. */
   readonly isLazy?: boolean;

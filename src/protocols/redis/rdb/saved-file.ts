@@ -42,7 +42,7 @@ const headBytes = 9;
 /** Before version 5 there was no checksum. */
 const firstVersionWithChecksum = 5;
 
-/** What stands where the kind of a value could. */
+/** RDB's opcodes, which stand where the type of a value could. */
 const marks = {
   neverEvicted: 241,
   hashTemplate: 242,
@@ -59,7 +59,7 @@ const marks = {
   end: 255,
 } as const;
 
-/** New marks count down from these, new kinds of values up from 0. */
+/** New opcodes count down from these, new types of values up from 0. */
 const kindMax = 127;
 
 /** What a file has beside its keys. */

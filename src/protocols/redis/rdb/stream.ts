@@ -1,4 +1,4 @@
-// Streams as DUMP holds them: nodes of entries, then what the stream and its groups are.
+// The RDB encoding of streams: nodes of entries, then the stream's state and its groups.
 
 import { ByteWriter, concatBytes, emptyBytes } from "../../../base/index.ts";
 import {

@@ -1,4 +1,4 @@
-// Lengths and strings, which all values in the format of Redis consist of.
+// The RDB encoding of lengths and strings, which all values consist of.
 
 import { utf8, writeU32, writeU64 } from "../../../base/index.ts";
 import { stringBytesMax } from "../commands/limits.ts";

@@ -1,6 +1,6 @@
-// Strings of Lua as bytes. Scripts pass the same keys, fields and options over and over. Comparing
-// one with what it was last time costs less than making another array, also for whoever looks up
-// the key.
+// Caches the conversion of Lua strings to bytes. Scripts pass the same keys, fields and options
+// over and over. Comparing one with the cached bytes costs less than allocating an array, and a
+// repeated array makes the key's look-up faster too.
 
 import { commandNameBytesMax } from "../commands/limits.ts";
 import { newBytes } from "../../../base/index.ts";
@@ -31,7 +31,7 @@ export class KnownStrings {
   /** Of the strings that `wordsAt` has read last. */
   wordBytes = 0;
 
-  /** The last one of each place, which follows from the hash that Lua has of it. */
+  /** The last string of each slot, which follows from Lua's hash of it. */
   readonly #places: (Uint8Array | undefined)[] = Array.from({ length: placesCount });
 
   /** The same for names of commands, which other strings must not push out. */

@@ -1,10 +1,10 @@
-// Arguments of the functions that scripts call, taken as Lua's own libraries take them.
+// Argument checks for host functions, by the rules of Lua's own libraries.
 
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { LuaState } from "./lua-state.ts";
 
-/** A string that reads as a number is one. Unless the state is exact, anything else is 0. */
+/** A string that reads as a number is one. */
 export function numberArgument(lua: LuaState, index: number, callee: string): number {
   if (!lua.isNumberAt(index)) {
     throw new LuaError(`bad argument #${index} to '${callee}' (number expected)`);

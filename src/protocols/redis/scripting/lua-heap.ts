@@ -1,8 +1,8 @@
-// The memory that Lua allocates: blocks of a few sizes, with a list of the free ones for each size.
+// Lua's allocator: size classes, with a free list for each.
 //
-// Lua tells the size of what it frees, so blocks have no headers. Everything depends on the order
-// of the calls alone, hence a script finds the same addresses on every member, and tables that have
-// tables as keys the same order.
+// Lua passes the size of what it frees, so blocks have no headers. Everything depends on the order
+// of the calls alone. Hence a script finds the same addresses on every member, and tables that have
+// tables as keys iterate in the same order.
 
 import { assert } from "../../../base/index.ts";
 import type { WasmMemory } from "./web-assembly.ts";

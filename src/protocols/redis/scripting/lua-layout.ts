@@ -1,5 +1,5 @@
-// The constants of Lua, and where it keeps what, in bytes. The file with its code is always the
-// same (lua-code.ts).
+// Lua's constants, and the offsets of its C structures. The WebAssembly module is always the same
+// (lua-code.ts).
 
 /** As lua_type tells them. */
 export const luaTypes = {
@@ -38,8 +38,8 @@ export const textOffset = 16;
 /** In a C function: its first upvalue. */
 export const upvalueOffset = 24;
 /**
- * In a table: marks of the collector, its room for fields, as a power of 2, the elements, the
- * fields, and its room for elements.
+ * In a table: the collector's marks, the size of its hash part as a power of 2, the array part, the
+ * hash part, and the size of the array part.
  */
 export const marksAt = 5;
 export const nodeSizeAt = 7;

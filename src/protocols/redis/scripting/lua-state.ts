@@ -298,12 +298,12 @@ export class LuaState {
     return type === luaTypes.table ? this.#code.lua_objlen(this.#thread, index) : 0;
   }
 
-  /** How many elements and fields a table has room for; 0 for anything else. */
+  /** The slots of a table's array and hash parts; 0 for anything else. */
   slotsAt(index: number): number {
     return this.typeAt(index) === luaTypes.table ? slotsOf(this.#heap, this.#pointerAt(index)) : 0;
   }
 
-  /** Whether the table at `index` may have other keys than the elements that it has room for. */
+  /** Whether the table at `index` has a hash part. */
   hasFieldsAt(index: number): boolean {
     return hasFields(this.#heap, this.#pointerAt(index));
   }
@@ -317,7 +317,7 @@ export class LuaState {
 
   // Pushing and popping.
 
-  /** Makes room for `count` values, or answers false. */
+  /** Grows the stack for `count` values, or returns false. */
   hasRoomFor(count: number): boolean {
     return this.#code.lua_checkstack(this.#thread, count) !== 0;
   }
@@ -336,7 +336,7 @@ export class LuaState {
     words[at] = (words[at] as number) + count * layout.valueBytes;
   }
 
-  /** `word` is for what is no number. There is room for some values always. */
+  /** `word` is for what is no number. The stack always has some free slots. */
   #push(type: number, word: number): void {
     const { words } = this.#heap;
     const at = this.#at(0);

@@ -1,5 +1,5 @@
-// Nested calls of C functions and nested data both take the stack of Node.js. It has room for the
-// most of either, but for both only on some members. So deep data is refused within deep calls.
+// Bounds the nesting of data within nested calls. Both use the stack of Node.js, which holds the
+// maximum of either, but of both only on some members. So deep data is refused within deep calls.
 
 import type { LuaState } from "./lua-state.ts";
 

@@ -1,4 +1,4 @@
-// Replies of commands as values of Lua.
+// Converts replies of commands to Lua values.
 
 import { utf8 } from "../../../base/index.ts";
 import { textOfDouble } from "../resp/doubles.ts";

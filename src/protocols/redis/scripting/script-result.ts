@@ -1,4 +1,4 @@
-// What a script returns, as a reply.
+// Converts the return value of a script to a reply.
 
 import type { Work } from "../../../state/keyspace/index.ts";
 import {

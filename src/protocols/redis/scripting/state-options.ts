@@ -1,4 +1,4 @@
-// What a state of Lua is made with.
+// The options of a LuaState.
 
 import type { LuaLimitError } from "./lua-error.ts";
 
@@ -11,6 +11,6 @@ export interface StateOptions {
   readonly onFull: () => never;
   /** Unless it throws, the error is raised in Lua. */
   readonly onLimit: (error: LuaLimitError) => void;
-  /** Told of work that is no instruction, as so many of them. May throw. */
+  /** Reports other work than instructions, as so many of them. May throw. */
   readonly onWork: (steps: number) => void;
 }

@@ -1,4 +1,4 @@
-// Listing the elements of a collection, in its small and its large form.
+// Iteration over the elements of a collection, in its packed and its large form.
 
 import { partOf, successor } from "../../../base/index.ts";
 import type { ValueRow } from "../../mvcc/contract.ts";
@@ -8,7 +8,7 @@ import type { Work } from "../work.ts";
 /** As `Collection.set` takes it. */
 export type CollectionRow = readonly [key: Uint8Array, value: Uint8Array];
 
-/** Elements that are read together where not all may be needed. */
+/** The batch size of an iteration that may end early. */
 export const walkedRows = 256;
 
 /** An element of a large collection, as its record has it. */

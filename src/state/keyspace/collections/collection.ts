@@ -1,6 +1,6 @@
-// The elements of one hash, list, set, sorted set or stream: an ordered map from bytes to bytes.
-// A small one lies in the record of its key. A large one has a record for each element, so that a
-// change costs as much as what is changed. It stays large.
+// The elements of one hash, list, set, sorted set or stream: an ordered map from bytes to bytes. A
+// small collection is packed into the record of its key. A large one has a record for each element,
+// so that a write costs only what it changes. It is never packed again.
 //
 // Counting and finding by rank cost O(log n) in a large one.
 
@@ -31,28 +31,28 @@ import { abandonedKey, droppedKey, elementBound } from "../records.ts";
 import { Visit } from "./visit.ts";
 import type { Work } from "../work.ts";
 
-/** A walk begins with so few, as it may end soon. */
+/** The first batch of an iteration is small, since it may end soon. */
 const firstWalkedRows = 8;
 
 export interface CollectionStore {
   readonly reader: DataReader;
   readonly writer: DataWriter;
-  /** Whether nothing will be written, so that whoever asks for a key mostly wants its value. */
+  /** Whether this is a read, which mostly wants the value of each key that it opens. */
   readonly isReadOnly: boolean;
   readonly work: Work;
   /** Of a linearizable read. */
   horizon?: ExpiryHorizon | undefined;
   /** An id for a collection that becomes large. */
   nextId(): number;
-  /** Hears of a key that has expired, and whose record is now replaced or removed. */
+  /** Called for an expired key whose record is now replaced or removed. */
   readonly onExpired?: ((head: Uint8Array) => void) | undefined;
   /** As `KeySpace.discard`. */
   readonly onDiscarded?: ((databaseIndex: number, hash: number) => void) | undefined;
 }
 
-/** What a type knows of its collection while a transaction lasts. */
+/** The state that a data type caches for its collection during a transaction. */
 export interface CollectionState {
-  /** Puts what has changed into the collection. */
+  /** Writes the cached changes to the collection. */
   store(): void;
 }
 
@@ -72,7 +72,7 @@ export class Collection {
   #dueMs: number;
   #prefix: Uint8Array = emptyBytes;
   #end: Uint8Array = emptyBytes;
-  /** A large one has an element for sure. */
+  /** A large collection is known not to be empty. */
   #isFilled = false;
 
   /** `stored` is the small form; it is of no meaning for a large one, which has an `id`. */
@@ -215,7 +215,10 @@ export class Collection {
     }
   }
 
-  /** So many elements are to be read, and so many written. Those of a small one count nothing. */
+  /**
+   * Announces reads and writes, so that too much work is refused early. Those of a small collection
+   * are free.
+   */
   expect(reads: number, writes: number): void {
     if (Math.max(reads, writes) > packedElementsMax) {
       this.#store.writer.expect?.(reads, writes);
@@ -228,7 +231,7 @@ export class Collection {
     return isLarge && !this.#store.isReadOnly;
   }
 
-  /** Whether an element is one of those that may still be found. Asks once for all of them. */
+  /** Returns a test for abandoned elements that the sweep has not removed yet. */
   isAbandoned(): (key: Uint8Array) => boolean {
     const bounds = this.#abandonedRanges();
     return (key) =>
@@ -258,7 +261,7 @@ export class Collection {
     return this.#store.reader.count(this.#recordOf(start), this.#endOf(end));
   }
 
-  /** The key that `rank` others of [start, end) stand before, or undefined. */
+  /** The key at `rank` within [start, end), or undefined. */
   keyAt(rank: number, start: Uint8Array = emptyBytes, end?: Uint8Array): Uint8Array | undefined {
     const { reader, work } = this.#store;
     if (this.#packed !== undefined) {
@@ -333,13 +336,15 @@ export class Collection {
     return { ranks, keys: keys.map(ownPart), rowCount, pausedAt: pausedAt && ownPart(pausedAt) };
   }
 
-  /** Whether `visitOf` can be called: for a large one, by who only reads. */
+  /** Whether `visitOf` can be called: only in a read, on a large collection. */
   get isVisitable(): boolean {
     const { isReadOnly, reader } = this.#store;
     return this.#packed === undefined && isReadOnly && reader.visit !== undefined;
   }
 
-  /** To show the elements that `rows` or `keys` would return, at a fraction of their cost. */
+  /**
+   * A visitor over the elements that `rows` or `keys` would return, at a fraction of their cost.
+   */
   visitOf(
     visitor: RowVisitor,
     wantsValues: boolean,
@@ -360,12 +365,12 @@ export class Collection {
     );
   }
 
-  /** Whether `visitRows` can be called: by who only reads. */
+  /** Whether `visitRows` can be called: only in a read. */
   get areRowsVisitable(): boolean {
     return this.#packed === undefined ? this.isVisitable : this.#store.isReadOnly;
   }
 
-  /** Shows the elements of [start, end) at once, and perhaps others. Their bytes stay valid. */
+  /** Visits the elements of [start, end) at once, and perhaps others. Their bytes stay valid. */
   visitRows(visitor: RowVisitor, start: Uint8Array, end: Uint8Array): void {
     if (this.#packed === undefined) {
       this.visitOf(visitor, true, Number.MAX_SAFE_INTEGER, start, end).run();
@@ -377,7 +382,7 @@ export class Collection {
     }
   }
 
-  /** All elements of [start, end), or backwards, read bit by bit as they are asked for. */
+  /** Iterates lazily over the elements of [start, end), in either direction. */
   walk(start?: Uint8Array, end?: Uint8Array, isReverse = false): Iterable<ValueRow> {
     if (this.#packed !== undefined) {
       return this.#packed.walk(start, end, isReverse, this.#store.work);
@@ -402,7 +407,7 @@ export class Collection {
     );
   }
 
-  /** Shows the keys of `walkKeys`. Nothing may be written meanwhile. */
+  /** Visits the keys of `walkKeys`. Nothing may be written meanwhile. */
   visitKeys(take: TakePart, start?: Uint8Array, end?: Uint8Array): void {
     const { reader, writer } = this.#store;
     if (this.#packed !== undefined || reader.visit === undefined) {
@@ -436,7 +441,7 @@ export class Collection {
     return this.#fill(newBytes(this.#prefix.length + key.length), key);
   }
 
-  /** Good until the next call. */
+  /** Valid until the next call. */
   #elementOf(key: Uint8Array): Uint8Array {
     return this.#fill(recordKeys.make(this.#prefix.length + key.length), key);
   }

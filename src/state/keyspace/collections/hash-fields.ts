@@ -30,9 +30,9 @@ const deadlineTag = 0x64;
 const fieldTag = 0x66;
 const fieldStart = Uint8Array.of(fieldTag);
 const fieldEnd = Uint8Array.of(fieldTag + 1);
-/** Fields up to which a hash answers them in the order in which they came. */
+/** A hash with at most so many fields lists them in insertion order. */
 const orderedMax = 512;
-/** To guess how large the values are. */
+/** The sample by which the size of values is estimated. */
 const sampledFields = 16;
 /** Expired fields that one write removes. */
 const removedMax = 1000;
@@ -62,7 +62,7 @@ interface Stored {
 }
 
 export interface ScannedFields {
-  /** Where to go on; 0 at the end. */
+  /** The cursor of the next call; 0 at the end. */
   readonly cursor: number;
   readonly fields: readonly HashField[];
 }
@@ -169,8 +169,8 @@ export class HashFields {
   }
 
   /**
-   * What `all` returns of a hash that is not `isVisitable`, without views: these cost more than all
-   * the rest. Undefined for who may write.
+   * The offsets of what `all` returns, for a hash that is not `isVisitable`: views would cost more
+   * than all the rest. Undefined in a write.
    */
   placed(): PlacedField[] | undefined {
     if (!this.#collection.areRowsVisitable) {
@@ -210,7 +210,7 @@ export class HashFields {
     return this.#collection.isVisitable && this.#storedCount() > orderedMax;
   }
 
-  /** Whether so many fields are answered in the order in which they came. */
+  /** Whether so many fields are listed in insertion order. */
   keepsOrderOf(count: number): boolean {
     return count <= orderedMax;
   }
@@ -222,7 +222,7 @@ export class HashFields {
     return key?.[0] === deadlineTag ? readU64(key, 1) : 0;
   }
 
-  /** To show the same deadlines, fields and values in this order, of which any may be unwanted. */
+  /** A visitor over the same deadlines, fields and values in this order, each of them optional. */
   visitOf(
     takeField?: TakePart,
     takeValue?: TakePart,
@@ -319,7 +319,7 @@ export class HashFields {
     });
   }
 
-  /** The same for the sweep; the collection tells then when it is due again. */
+  /** The same for the sweep. It also updates when the collection is due again. */
   sweep(limit: number, budget: RemovalBudget): number {
     const removed = this.removeExpired(limit, budget);
     const first = this.#collection.keyAt(0);
@@ -340,7 +340,7 @@ function encode({ order, deadlineMs, value }: Stored): Uint8Array {
   return record;
 }
 
-/** Orders are consecutive unless fields were deleted, so mostly each tells its place. */
+/** Insertion numbers are consecutive unless fields were deleted, so most are their own index. */
 function inOrder<T extends { readonly order: number }>(fields: T[]): T[] {
   const places = new Array<T | undefined>(2 * fields.length);
   for (const field of fields) {

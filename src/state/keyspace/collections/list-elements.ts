@@ -1,4 +1,4 @@
-// The elements of a list, each a value under its position (positions.ts) in the collection.
+// The elements of a list. Each is stored in the collection under its position (positions.ts).
 
 import { emptyBytes, equalBytes, successor } from "../../../base/index.ts";
 import type { RowVisitor, ValueRow } from "../../mvcc/contract.ts";
@@ -40,7 +40,7 @@ export class ListElements {
     return this.#collection.isVisitable;
   }
 
-  /** To show the same elements to `take`. */
+  /** A visitor that passes the same elements to `take`. */
   visitOf(index: number, limit: number, take: TakePart): Visit {
     const start = this.#collection.keyAt(index);
     const show: RowVisitor = (_key, _keyStart, _keyEnd, value, from, to) => take(value, from, to);
@@ -61,7 +61,7 @@ export class ListElements {
     }
   }
 
-  /** What `pop` gives is to be pushed. Popping more than there are only drops the collection. */
+  /** Announces the work of popping and pushing. Popping all elements only drops the collection. */
   expectMove(limit: number): void {
     if (this.#collection.isWorthCounting(limit)) {
       const { size } = this;
@@ -105,7 +105,7 @@ export class ListElements {
     ends.forEach((position) => this.#collection.delete(position));
   }
 
-  /** All elements from the left, or from the right, read bit by bit as they are asked for. */
+  /** Iterates lazily over all elements, from the left or the right. */
   rows(isReverse: boolean): Iterable<ValueRow> {
     return this.#collection.walk(undefined, undefined, isReverse);
   }

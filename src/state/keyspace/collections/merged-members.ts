@@ -1,5 +1,5 @@
-// What very many members of sets have together and apart, without an object for each of them: that
-// would cost several times as much. For who only reads.
+// Read-only union, intersection and difference of large sets, by merging their keys. An object for
+// each member would cost several times as much.
 
 import type { Steps } from "../../../base/index.ts";
 import { ByteRun, compareParts } from "../byte-run.ts";
@@ -17,7 +17,7 @@ export type Algebra = "union" | "difference" | "intersection";
 
 /** The first set is the left one, and all others together are the right one. */
 export class MergedMembers {
-  /** To be made before `show`. */
+  /** Must be run before `show`. */
   readonly visits: Visit[] = [];
   /** The keys of the members of each set, in order. */
   readonly #runs: ByteRun[];
@@ -36,7 +36,7 @@ export class MergedMembers {
     });
   }
 
-  /** Shows the members once, in the order that a set has. */
+  /** Visits each member once, in the order of a set. */
   *show(take: TakePart): Steps<void> {
     const algebra = this.#algebra;
     const [first = new ByteRun(), ...others] = this.#runs;
@@ -79,10 +79,10 @@ function* merge(left: ByteRun, right: ByteRun, algebra: Algebra, take: TakePart)
   }
 }
 
-/** How many keys of the left run are done, and of the right one. */
+/** The positions in the left run and in the right one. */
 type Places = [left: number, right: number];
 
-/** Returns whether more is left. Apart from the generator, in which its loop would be slow. */
+/** Returns whether more is left. It is no part of the generator, where its loop would be slow. */
 function mergeSome(
   left: ByteRun,
   right: ByteRun,

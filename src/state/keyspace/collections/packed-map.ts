@@ -1,8 +1,8 @@
-// A small ordered map from bytes to bytes, kept in one record: for each element, in the order of
-// keys, the lengths of key and value (varints) and both.
+// A small ordered map from bytes to bytes in one record, like Redis' listpack. It has for each
+// element, in key order, the lengths of key and value (varints), the key and the value.
 //
-// Changes are made in these bytes themselves. Who has got a key or a value may keep it, so a change
-// after that begins with a copy of all.
+// It is changed in place. Callers may keep the keys and values that they got, so the first change
+// after such a read copies the buffer.
 
 import {
   CorruptionError,
@@ -23,7 +23,7 @@ export const packedBytesMax = 2048;
 /** One that must be copied gets so much free space for further elements. */
 const slackBytes = 64;
 
-/** An element where it lies. Whoever wants only its key pays for no more. */
+/** An element in place. Its value is not made unless it is asked for. */
 class PackedRow implements ValueRow {
   readonly #bytes: Uint8Array;
   readonly #keyAt: number;
@@ -54,13 +54,15 @@ export class PackedMap {
   /** The elements as they are stored, then free space. */
   #bytes: Uint8Array;
   #end: number;
-  /** Somebody else has the bytes too, or a part of them. */
+  /** A caller holds a view of the bytes, so they must be copied before a change. */
   #isShared = true;
-  /** Where the elements begin; found out only when that is needed. */
+  /** The offsets of the elements, computed lazily. */
   #starts: number[] | undefined;
-  /** What they are counted as, which members must agree on: not quite what they take. */
+  /**
+   * The size by which limits are checked, on which members must agree. It is not the exact size.
+   */
   #sizeBytes = 0;
-  /** The element that was looked at last: its key, its value, and where that ends. */
+  /** The current element: the offsets of its key, its value and its end. */
   #keyAt = 0;
   #valueAt = 0;
   #next = 0;
@@ -163,7 +165,7 @@ export class PackedMap {
     return new PackedRow(this.#bytes, this.#keyAt, this.#valueAt, this.#next);
   }
 
-  /** Shows all elements where they lie. */
+  /** Visits all elements in place. */
   visit(visitor: RowVisitor): void {
     const bytes = this.#bytes;
     this.#isShared = true;
@@ -200,7 +202,7 @@ export class PackedMap {
     return record;
   }
 
-  /** Whether there is such a key; then it was looked at last. */
+  /** Whether there is such a key, which then is the current element. */
   #find(key: Uint8Array): boolean {
     if (this.#starts !== undefined) {
       return this.#isAt(this.lowerBound(key), key);
@@ -224,7 +226,7 @@ export class PackedMap {
     return this.#valueAt - this.#keyAt === key.length && this.#compare(key) === 0;
   }
 
-  /** Orders the key that was looked at last against another one. */
+  /** Compares the current key with another one. */
   #compare(key: Uint8Array): number {
     const bytes = this.#bytes;
     const from = this.#keyAt;
@@ -271,7 +273,7 @@ export class PackedMap {
     return this.#starts;
   }
 
-  /** Gives the element at `start` room for so many bytes, and moves those behind it. */
+  /** Resizes the element at `start`, and moves those behind it. */
   #resize(index: number, start: number, oldBytes: number, wantedBytes: number): void {
     const growth = wantedBytes - oldBytes;
     const end = this.#end + growth;

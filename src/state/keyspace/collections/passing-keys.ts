@@ -1,10 +1,10 @@
-// Keys of elements that serve for one call. Each element of a large collection takes two, its own
-// and that of its record, and to make an array for each takes longer than to fill it. The store and
-// packed maps copy what they are given.
+// Reusable buffers for keys that are needed for one call. Each element of a large collection takes
+// two, its own and that of its record, and allocating them takes longer than filling them. The
+// store and packed maps copy what they are given.
 
 const keyBytesMax = 256;
 
-/** Each key is good until the next one is made here. All its bytes must be filled in. */
+/** A key is valid until the next one is made. All its bytes must be filled in. */
 export class PassingKeys {
   readonly #bytes = new Uint8Array(keyBytesMax);
   /** By their length. */

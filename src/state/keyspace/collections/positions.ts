@@ -11,7 +11,7 @@
 
 /** The numbers that one byte holds, on either side of 0. */
 const shortNumbers = 64;
-/** Between inserted neighbours, so that there is room for others. */
+/** The gap between inserted neighbours, which leaves numbers free for further ones. */
 const gap = 8;
 
 type Path = readonly number[];

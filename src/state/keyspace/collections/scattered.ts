@@ -1,8 +1,7 @@
-// The order of elements that have a name only, such as the fields of a hash and the members of a
-// set: by a number of 32 bits that is calculated from the name. So a cursor of HSCAN or SSCAN is a
-// number that keeps its meaning through all changes, on every member.
+// Orders the fields of a hash and the members of a set by a 32-bit hash of their names. So a cursor
+// of HSCAN or SSCAN is a number that stays valid through all changes, on every member.
 //
-//   tag(1) number(4) name
+//   tag(1) hash(4) name
 
 import { partOf, putBytes, readU32, successor, writeU32 } from "../../../base/index.ts";
 import type { ValueRow } from "../../mvcc/contract.ts";
@@ -18,8 +17,8 @@ export const nameAt = 5;
 const numberEnd = 2 ** 32;
 
 /**
- * The key of an element in its collection, good until the next one is made. Tags keep other records
- * of the collection apart.
+ * The key of an element in its collection, valid until the next one is made. Tags keep other
+ * records of the collection apart.
  */
 export function scatteredKey(tag: number, name: Uint8Array): Uint8Array {
   const key = elementKeys.make(nameAt + name.length);
@@ -54,7 +53,7 @@ export function sliceBound(tag: number, slice: number, sliceCount: number): Uint
 }
 
 export interface ScannedNames {
-  /** Where to go on; 0 at the end. */
+  /** The cursor of the next call; 0 at the end. */
   readonly cursor: number;
   /** As stored; `scatteredName` gives the name. */
   readonly keys: readonly Uint8Array[];

@@ -80,7 +80,7 @@ function readScore(bytes: Uint8Array, at: number): number {
   return double.getFloat64(0);
 }
 
-/** Good until the next key of an element is made. */
+/** Valid until the next key of an element is made. */
 function orderedKey(score: number, member: Uint8Array): Uint8Array {
   const key = elementKeys.make(orderedNameAt + member.length);
   key[0] = scoreTag;
@@ -236,14 +236,14 @@ export class ScoredMembers {
     kept.forEach(({ member, score }) => this.add(member, score));
   }
 
-  /** So many members are to be found and deleted. Popping all only deletes the key. */
+  /** Announces the work of popping so many members. Popping all only deletes the key. */
   expectPops(count: number): void {
     if (this.#collection.isWorthCounting(count) && count < this.size) {
       this.#collection.expect(count, 2 * count);
     }
   }
 
-  /** What `list` gives is to be stored in another one. */
+  /** Announces the work of storing a range in another sorted set. */
   expectCopy(range: ScoreRange, offset: number, limit: number): void {
     if (this.#collection.isWorthCounting(limit)) {
       const count = Math.min(limit, this.count(range) - offset);
@@ -251,7 +251,7 @@ export class ScoredMembers {
     }
   }
 
-  /** What `list` gives is to be deleted here, and added to another one. */
+  /** Announces the work of moving a range to another sorted set. */
   expectMove(range: ScoreRange, limit: number, target: ScoredMembers): void {
     if (this.#collection.isWorthCounting(limit)) {
       const count = Math.min(limit, this.count(range));
@@ -266,7 +266,7 @@ export class ScoredMembers {
     }
   }
 
-  /** What `list` has given. Deleting all costs as much as deleting one. */
+  /** Deletes what `list` has returned. Deleting all costs as much as deleting one. */
   deleteListed(members: readonly ScoredMember[]): void {
     if (members.length === this.size) {
       this.#collection.clear();
@@ -275,7 +275,7 @@ export class ScoredMembers {
     }
   }
 
-  /** How many members stand before it. `score` is the one that it has. */
+  /** The rank of a member. `score` is its current one. */
   rankOf({ member, score }: ScoredMember): number {
     return this.#collection.count(allScores.start, orderedKey(score, member));
   }
@@ -319,7 +319,7 @@ export class ScoredMembers {
     return this.#collection.isVisitable;
   }
 
-  /** To show the same members with their scores to `take`. */
+  /** A visitor that passes the same members and their scores to `take`. */
   visitOf(
     range: ScoreRange,
     offset: number,
@@ -343,7 +343,7 @@ export class ScoredMembers {
     return isReverse ? { start, end: key } : { start: key, end };
   }
 
-  /** Shows all members in order. Nothing may be written meanwhile. */
+  /** Visits all members in order. Nothing may be written meanwhile. */
   visitAll(take: TakeMember): void {
     this.#collection.visitKeys(
       (key, start, end) => take(key, start + orderedNameAt, end, readScore(key, start + 1)),
@@ -352,7 +352,7 @@ export class ScoredMembers {
     );
   }
 
-  /** The members of a range in order, read bit by bit as they are asked for. */
+  /** Iterates lazily over the members of a range, in order. */
   *walk({ start, end }: ScoreRange = allScores): Generator<ScoredMember, void, undefined> {
     for (const key of this.#collection.walkKeys(start, end)) {
       yield parseOrdered(key);

@@ -8,7 +8,7 @@ import { memberTag, nameAt, scanNames, scatteredKey, scatteredName } from "./sca
 import type { Visit } from "./visit.ts";
 
 export interface ScannedMembers {
-  /** Where to go on; 0 at the end. */
+  /** The cursor of the next call; 0 at the end. */
   readonly cursor: number;
   readonly members: readonly Uint8Array[];
 }
@@ -62,7 +62,7 @@ export class SetMembers {
     members.forEach((member) => this.#collection.set(scatteredKey(memberTag, member), emptyBytes));
   }
 
-  /** So many members are to be found and deleted one by one. */
+  /** Announces the work of popping so many members one by one. */
   expectPops(count: number): void {
     this.#collection.expect(count, count);
   }
@@ -92,7 +92,7 @@ export class SetMembers {
     return this.#collection.isVisitable;
   }
 
-  /** To show the same members to `take`, or the first of them. */
+  /** A visitor that passes the same members to `take`, or the first of them. */
   visitOf(take: TakePart, limit?: number): Visit {
     const show: TakePart = (key, start, end) => take(key, start + nameAt, end);
     return this.#collection.visitOf(show, false, limit);
@@ -108,12 +108,12 @@ export class SetMembers {
     return this.#collection.keys(Number.MAX_SAFE_INTEGER);
   }
 
-  /** Shows all members. Nothing may be written meanwhile. */
+  /** Visits all members. Nothing may be written meanwhile. */
   visitAll(take: TakePart): void {
     this.#collection.visitKeys((key, start, end) => take(key, start + nameAt, end));
   }
 
-  /** All members, read bit by bit as they are asked for. */
+  /** Iterates lazily over all members. */
   *walk(): Generator<Uint8Array, void, undefined> {
     for (const key of this.#collection.walkKeys()) {
       yield scatteredName(key);

@@ -1,5 +1,5 @@
-// Counts the members that large sets and sorted sets have in common. All have them in the order of
-// their hashes, so they are merged slice by slice, with only a slice of the first one in memory.
+// The cardinality of the intersection of large sets and sorted sets. All are in hash order, so they
+// are merged slice by slice, with only a slice of the first one in memory.
 
 import type { Collection } from "./collection.ts";
 import { ByteRun } from "../byte-run.ts";
@@ -19,7 +19,7 @@ export class SharedCount {
     this.#sliceCount = sliceCount;
   }
 
-  /** Each must be made before the next one is asked for. */
+  /** Each must be run before the next one is asked for. */
   *visits(): Generator<Visit, void, undefined> {
     const [first, ...others] = this.#collections as [Collection, ...Collection[]];
     const all = Number.MAX_SAFE_INTEGER;

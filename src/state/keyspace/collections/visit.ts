@@ -1,4 +1,4 @@
-// A walk through elements of a large collection that is yet to be made, at once or in steps.
+// A deferred scan of a large collection, to be run at once or in chunks.
 
 import type { PinnedReader, ReadSteps, RowQuery, RowVisitor } from "../../mvcc/contract.ts";
 import type { DataReader } from "../data-store.ts";

@@ -1,6 +1,6 @@
-// The clock of the state. It goes evenly and never back, and all stored times are by it. Clients
-// name and read dates in Unix time, which is the clock plus an offset. So a correction of the date
-// changes no time to live (docs/decisions/data-clock.md).
+// The replicated clock. It is monotonic, and all stored times are by it. Clients see Unix time,
+// which is the clock plus an offset. So a correction of the date changes no time to live
+// (docs/decisions/data-clock.md).
 
 import { noLease, readU64, writeU64 } from "../../../base/index.ts";
 import type { DataReader, DataWriter } from "../data-store.ts";

@@ -1,5 +1,5 @@
-// Keys whose time is up and that are still stored: mostly none. What lists or counts keys looks
-// these up, so that it need not read each key.
+// Finds keys that have expired and are not removed yet: mostly there are none. Commands that list
+// or count keys look these up, so that they need not read each key.
 
 import type { CollectionStore } from "../collections/collection.ts";
 import { checkDeadline } from "./expiry-horizon.ts";

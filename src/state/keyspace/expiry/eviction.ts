@@ -1,10 +1,9 @@
-// Eviction: keys that are removed to make room for others. The leader chooses them, and every
-// member removes the same ones.
+// Approximated LRU and LFU eviction. The leader chooses the keys, and every member removes the same
+// ones.
 //
-// Keys are ordered by a hash, so neighbours have nothing in common. A few runs of neighbours from
-// random places are therefore as good a sample as single keys, and need far fewer pages. Of such a
-// sample those go that were not used for longest, or least often. That is Redis' way too: close to
-// exact, and nothing is kept for each key.
+// Keys are in hash order, so a few runs of neighbours from random positions are as good a sample as
+// single keys, and need far fewer pages. Of this sample the least recently or least frequently used
+// are evicted. Redis samples too: it is close to exact, and needs no state for each key.
 
 import { type Revision, successor } from "../../../base/index.ts";
 import type { StoreReader } from "../../mvcc/contract.ts";
@@ -57,7 +56,7 @@ const nameBytesMax = 64 * 1024;
 
 export interface EvictionSearch {
   readonly policy: EvictionPolicy;
-  /** What is to become free, of all that there is. */
+  /** The bytes to free, out of `liveBytes`. */
   readonly wantedBytes: number;
   readonly liveBytes: number;
   readonly keysMax: number;
@@ -162,8 +161,8 @@ function sample(
 }
 
 /**
- * The first ones, until they make enough room. Of a large collection only its record is measured,
- * so a key counts for as much as others do.
+ * The first ones, until they free enough. Of a large collection only its head record is measured,
+ * so it counts like any other key.
  */
 function take(
   reader: SizedReader,

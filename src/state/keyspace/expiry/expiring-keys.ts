@@ -1,5 +1,5 @@
-// How many keys expire, at a cost that does not depend on their number. Deadlines stand in their
-// own order, not by database, so some of them tell how all are distributed.
+// Estimates how many keys of each database have a deadline, in constant time. Deadlines are not
+// ordered by database, so they are sampled.
 
 import type { KeySpace } from "../key-space.ts";
 import { deadlinesRange, parseDeadline, spaceOfHead } from "../records.ts";

@@ -1,12 +1,13 @@
-// Keys are hidden by the clock of the state, which lags behind the true time. A read that meets a
-// deadline between the two must not answer before the log has told which side of it the time is on.
+// Keeps linearizable reads from returning a key that may have expired. Keys are hidden by the
+// replicated clock, which lags behind the true time. A read that meets a deadline between the two
+// waits until the log has moved the clock.
 
 import { StacklessError } from "../../../base/index.ts";
 
 /** The latest time that the leader's clock may show now. Only asked where a deadline is met. */
 export type ExpiryHorizon = () => number;
 
-/** The read is to be made again once the leader has had the chance to move the clock. */
+/** The read must be retried after the leader could move the clock. */
 export class ClockBehind extends StacklessError {}
 
 /** For a deadline that the clock of the state has not passed, or 0. Throws ClockBehind. */

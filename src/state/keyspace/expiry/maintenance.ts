@@ -1,5 +1,5 @@
-// What the leader has done from time to time: keys whose deadline has passed are removed, and so is
-// what deleted keys left behind. Each call does a bounded piece.
+// Active expiry and lazy freeing: removes expired keys, and the elements that deleted keys have
+// left behind. Each call does a bounded amount of work.
 
 import { AssertionError, readU64 } from "../../../base/index.ts";
 import type { DataReader, DataWriter } from "../data-store.ts";

@@ -1,9 +1,9 @@
-// Bounds the bytes that one step of removal holds in memory. Its number of records does not: a key
+// Bounds the bytes that one batch of removals holds in memory. A bound on records would not: a key
 // or an element may have megabytes, and so may a value that must be read to remove its key.
 
 export const removedBytesMax: number = 16 * 1024 * 1024;
 
-/** A step ends with the record that uses it up. All members must count the same. */
+/** A batch ends with the record that exhausts it. All members must count the same. */
 export interface RemovalBudget {
   bytesLeft: number;
 }

@@ -1,4 +1,4 @@
-// What commands of a consumer group will read and write at least, told by a few counts. Each method
+// Lower bounds on the reads and writes of consumer group commands, from a few counts. Each method
 // throws TooMuchWork for a command that cannot fit, before it has begun.
 
 import type { Collection } from "../collections/collection.ts";

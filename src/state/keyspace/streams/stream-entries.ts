@@ -58,7 +58,7 @@ export class StreamEntries implements CollectionState {
   #state: StoredState;
   #exists: boolean;
   #isStored = true;
-  /** Undefined until somebody has asked. */
+  /** Computed lazily. */
   #length: number | undefined;
 
   private constructor(collection: Collection) {
@@ -238,7 +238,7 @@ export class StreamEntries implements CollectionState {
           .map(({ key, value }) => ({ id: readStreamId(key, 1), fields: this.#keptFields(value) }));
   }
 
-  /** To show the same entries to `take`. Undefined where they must be listed. */
+  /** A visitor that passes the same entries to `take`. Undefined where they must be listed. */
   visitOf(
     first: StreamId,
     last: StreamId,

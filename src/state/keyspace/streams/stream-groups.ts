@@ -78,12 +78,12 @@ export const noConsumer = 0;
 /** Of an entry that cannot be processed. Adding or taking one does not change so large a number. */
 export const fatalDeliveries: number = 2 ** 63;
 
-/** As clients are told: 0 for a released entry. */
+/** As clients see it: 0 for a released entry. */
 export function deliveredMsOf({ consumer, deliveredMs }: PendingEntry): number {
   return consumer === noConsumer ? 0 : deliveredMs;
 }
 
-/** As clients are told: within 64 bits with a sign. */
+/** As clients see it: a signed 64-bit number. */
 export function deliveriesOf({ deliveries }: Pick<PendingEntry, "deliveries">): number | bigint {
   return deliveries === fatalDeliveries ? BigInt(fatalDeliveries) - 1n : deliveries;
 }
@@ -261,7 +261,7 @@ export class StreamGroup {
     return key && readStreamId(key, numberedAt);
   }
 
-  /** From an id on, of one consumer or of all, read bit by bit as they are asked for. */
+  /** Iterates lazily from an id on, over the entries of one consumer or of all. */
   *walkPending(
     first: StreamId,
     consumer?: number,
@@ -364,7 +364,7 @@ function numbered(tag: number, number: number): Uint8Array {
   return key;
 }
 
-/** Good until the next key of an element is made, as is that of `timedId`. */
+/** Valid until the next key of an element is made, as is that of `timedId`. */
 function numberedId(tag: number, number: number, id: StreamId): Uint8Array {
   const key = elementKeys.make(numberedAt + streamIdBytes);
   key[0] = tag;

@@ -1,8 +1,8 @@
-// A long string that is changed in places: its bytes lie in pieces, so that APPEND, SETRANGE and
-// SETBIT cost what they change. Bytes that nobody has written are zero, and take no room.
+// A long string stored in chunks, so that APPEND, SETRANGE and SETBIT cost only what they change.
+// It is sparse: bytes that were never written are zero, and take no space.
 //
-// A piece is an element of a large collection, under its number (4 bytes). The collection's counter
-// is the length of the string. What a stored piece lacks at its end is zero.
+// A chunk is an element of a large collection, under its number (4 bytes). The collection's counter
+// is the length of the string. What a stored chunk lacks at its end is zero.
 
 import { readU32, writeU32 } from "../../../base/index.ts";
 import type { Collection, CollectionState } from "../collections/collection.ts";

@@ -1,4 +1,4 @@
-// The short way to a string that has nothing but a deadline beside it.
+// The fast path for reading a string that has at most a deadline.
 
 import { checkDeadline, type ExpiryHorizon } from "../expiry/expiry-horizon.ts";
 import { deadlineFlag } from "../key-entry.ts";

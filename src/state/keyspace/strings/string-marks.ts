@@ -1,6 +1,6 @@
-// What Memcached clients keep beside the value of a string. In its record it stands before the
-// value, and only where there is any, so that other strings do not pay for it: one byte that says
-// what follows, the client's flags (4 bytes), and a cas (8 bytes).
+// Memcached's metadata of a string. It precedes the value in the record, and only where there is
+// any, so that other strings do not pay for it: one byte that says what follows, the client's flags
+// (4 bytes), and a cas (8 bytes).
 
 import { byteAt, readU32, readU64, writeU32, writeU64 } from "../../../base/index.ts";
 
@@ -59,7 +59,7 @@ export function marksSize(marks: StringMarks): number {
   return size > 0 || isStale || isClaimed ? size + 1 : 0;
 }
 
-/** `marksSize` says how much room they need. */
+/** It takes `metadataSize` bytes. */
 export function writeMarks(record: Uint8Array, start: number, marks: StringMarks): void {
   const { flags, cas, isStale, isClaimed } = marks;
   let at = start + 1;

@@ -1,4 +1,5 @@
-// Bytes that are written one after the other, for a string of a script.
+// A ByteWriter for the strings that Lua's libraries build, bounded by Lua's heap. Every NaN gets
+// the same bits on all processors.
 
 import { ByteWriter } from "../../../../base/index.ts";
 import { heapBytesMax } from "../lua-heap.ts";

@@ -1,4 +1,4 @@
-// redis.register_function: how a library tells its functions while it is loaded.
+// redis.register_function, which a library calls while it is loaded.
 
 import { latin1, optionOf } from "../../commands/arguments/arguments.ts";
 import {

@@ -1,4 +1,4 @@
-// All that scripts find beside the libraries of Lua itself.
+// Registers the libraries that Redis adds to Lua: redis, cjson, cmsgpack, bit and struct.
 
 import { hash } from "node:crypto";
 import { redisVersion } from "../../version.ts";

@@ -1,4 +1,4 @@
-// cjson.decode: pushes what a JSON text says as a value of Lua.
+// cjson.decode: parses JSON onto Lua's stack.
 
 import { ByteWriter, utf8 } from "../../../../base/index.ts";
 import { latin1 } from "../../commands/arguments/arguments.ts";

@@ -1,5 +1,5 @@
-// Lua's patterns, with a bound on the work: some take longer than anybody can wait, and a script is
-// never interrupted by time.
+// Lua's pattern matching with a bound on its work. Backtracking can take exponential time, and a
+// script is never interrupted by a clock.
 
 import { LuaError, LuaLimitError } from "../lua-error.ts";
 

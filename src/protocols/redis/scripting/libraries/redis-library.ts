@@ -1,4 +1,4 @@
-// redis: what scripts call to execute commands, and what belongs to it.
+// The `redis` library of scripts: call, pcall and their helpers.
 
 import { floatOf, latin1 } from "../../commands/arguments/arguments.ts";
 import type { LibraryFunction, ScriptHost } from "../../commands/scripts/script-engine.ts";
