@@ -1,5 +1,5 @@
-// Who the page's user is, what it may do, and the users and roles that it may know: all for root,
-// and its own for others, as in etcd.
+// The user's own permissions, and the users and roles that it may list: all for root and its own
+// for others, as in etcd.
 
 import { type Caller, permit } from "../../base/index.ts";
 import type { AuthReader, NodeHandle } from "../../node/handle.ts";

@@ -1,5 +1,5 @@
-// What data/ answers as JSON: types alone, since the page's script uses them too. Keys and values
-// are base64, as in the JSON gateway.
+// The JSON replies of the dashboard's API. Only types, since the browser code imports them too.
+// Keys and values are base64, as in the JSON gateway.
 
 export interface KeyRow {
   readonly key: string;
@@ -20,38 +20,38 @@ export interface FolderRow {
 /** One level of the tree of keys, or a part of it. */
 export interface KeyLevel {
   readonly rows: readonly (KeyRow | FolderRow)[];
-  /** Keys behind those of `rows`. */
+  /** How many keys follow those of `rows`. */
   readonly left: number;
-  /** From where on the next rows are; absent without any. */
+  /** The cursor of the next page; absent on the last. */
   readonly next?: string;
 }
 
 export interface FoundKeys {
   readonly rows: readonly KeyRow[];
-  /** How many keys were looked at. */
+  /** How many keys were scanned. */
   readonly examined: number;
-  /** Where to go on; absent at the end of all keys. */
+  /** The cursor of the next page; absent on the last. */
   readonly next?: string;
 }
 
 export interface LeaseRow {
   /** Decimal, without a sign. */
   readonly id: string;
-  /** Absent while no leader tells. */
+  /** Absent without a leader. */
   readonly leftSeconds?: number;
   readonly keyCount: number;
   /** Whether it holds a lock or an election, or waits for one. */
   readonly contends: boolean;
-  /** The first of its other keys, and those with their values that may be of services. */
+  /** Its first other keys; with their values if they may be service registrations. */
   readonly keys: readonly { readonly key: string; readonly value: string }[];
 }
 
 /** A lock or an election. */
 export interface QueueRow {
   readonly name: string;
-  /** Of the holder and those who wait. */
+  /** The holder and all waiters. */
   readonly count: number;
-  /** Absent where not all contenders were looked at. */
+  /** Absent if not all contenders were scanned. */
   readonly holder?: {
     readonly key: string;
     readonly value: string;
@@ -60,16 +60,16 @@ export interface QueueRow {
 }
 
 export interface Leases {
-  /** Those that end first, without those on keys that the user may not read. */
+  /** Those that expire first, except those on keys that the user may not read. */
   readonly leases: readonly LeaseRow[];
   readonly count: number;
   /** Those that one of `leases` contends for. */
   readonly queues: readonly QueueRow[];
-  /** Whether all leases and all their keys were looked at. */
+  /** Whether all leases and all their keys were scanned. */
   readonly isWhole: boolean;
 }
 
-/** The figures of the last hour. */
+/** The samples of the last hour. */
 export interface Hour {
   /** What the numbers of a sample are, after the time in milliseconds since 1970. */
   readonly names: readonly string[];
@@ -90,14 +90,14 @@ export interface SpanRow {
   readonly end?: string;
 }
 
-/** What the page offers to its user. */
+/** The user's permissions. */
 export interface RightsRow {
   /** Whether users must sign in. */
   readonly isOn: boolean;
-  /** Empty while nobody must. */
+  /** Empty while authentication is off. */
   readonly user: string;
   readonly read: readonly SpanRow[];
-  /** Nothing where the page is for reading alone, and on a learner. */
+  /** Empty on a read-only dashboard, and on a learner. */
   readonly write: readonly SpanRow[];
 }
 
@@ -121,7 +121,7 @@ export interface Users {
 
 interface RedisDescription {
   readonly type: string;
-  /** Absent for a key that stays. */
+  /** Absent for a key without expiry. */
   readonly expiresInMs?: number | undefined;
 }
 

@@ -1,8 +1,8 @@
-// data: what the page asks for beyond the JSON gateway: POST /dashboard/data/..., JSON in and out.
+// The dashboard's own API beside the JSON gateway: POST /dashboard/data/..., JSON in and out.
 //
-// These are reads that would otherwise take many requests. They run with the rights of the user
-// whose token comes with the request, as calls of the gateway do, and change nothing but that
-// token, by a sign-out. They serve the page alone and may change with it.
+// These are reads that would otherwise take many requests. They run with the permissions of the
+// token's user, and change nothing, except that a sign-out revokes the token. The API is private to
+// the page and may change with it.
 
 import {
   type Caller,
@@ -29,14 +29,14 @@ import { MalformedError, PageRequest } from "./request.ts";
 
 export interface DashboardOptions {
   readonly handle: NodeHandle;
-  /** Who a request is from. Rejects for a token that is not good, and for too many requests. */
+  /** Authenticates a request. Rejects for an invalid token, and beyond the rate limit. */
   readonly callerOf: (client: {
     readonly address: string;
     readonly token?: string;
   }) => Promise<Caller>;
   readonly signOut: (caller: Caller, token: string) => Promise<void>;
   readonly redis: RedisData;
-  /** Whether the page offers no changes. */
+  /** Whether the page hides its editing controls. */
   readonly isReadOnly: boolean;
 }
 
@@ -70,7 +70,7 @@ export class DashboardData {
     ]);
   }
 
-  /** Stops what it records. */
+  /** Stops sampling. */
   close(): void {
     this.#recorder.close();
     this.#timeline.close();

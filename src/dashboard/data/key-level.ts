@@ -1,6 +1,6 @@
-// One level of the tree of keys: what lies directly below a prefix. Keys that go on behind the next
-// delimiter are a folder, which is one entry with a count. A folder is passed by a range that
-// begins behind it, so a level costs as much as it has entries, however many keys they hold.
+// Lists one level of the key tree. Keys with a further delimiter after the prefix form a folder,
+// which is one row with a count. The next range read starts after the folder, so a level costs as
+// much as it has rows, however many keys they hold.
 
 import { compareBytes, prefixEnd, successor } from "../../base/index.ts";
 import { KeyValue } from "../../wire/index.ts";
@@ -10,7 +10,7 @@ import { type PageRequest, toBase64 } from "./request.ts";
 
 const rowsMax = 1_000;
 const keysAtOnceMax = 128;
-/** Larger values are not read to show how they begin. */
+/** Larger values get no preview. */
 const previewedBytesMax = 4 * 1024;
 const previewBytes = 160;
 

@@ -1,5 +1,5 @@
-// Finds keys that contain a text. A request looks at a bounded number of keys and says where the
-// next one goes on, so the page shows what was found so far, and no other client waits.
+// Finds keys that contain a text. A request scans a bounded number of keys and returns a cursor, so
+// the page shows partial results, and other clients are not blocked.
 
 import { fromUtf8, successor } from "../../base/index.ts";
 import { KeyValue, Reader } from "../../wire/index.ts";
@@ -12,7 +12,7 @@ const examinedMax = 20_000;
 const keysAtOnceMax = 1_000;
 const rowsMax = 200;
 
-/** Text in lower case finds capital letters too. */
+/** A search in lower case is case-insensitive. */
 export async function searchKeys(keys: KeysRead, request: PageRequest): Promise<FoundKeys> {
   const text = request.text("text");
   const limit = request.count("limit", rowsMax);
@@ -51,7 +51,7 @@ export async function searchKeys(keys: KeysRead, request: PageRequest): Promise<
   };
 }
 
-/** Without decoding all the rest: most keys are not what is searched for. */
+/** Decodes only the key, since most keys do not match. */
 function keyOf(encoded: Uint8Array): Uint8Array {
   const reader = new Reader(encoded);
   reader.tag();

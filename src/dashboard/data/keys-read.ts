@@ -1,5 +1,4 @@
-// Reads keys for one caller, and only those that it may read: where a user may read parts of the
-// keys, these parts are all there is.
+// Reads keys for one caller, restricted to the ranges that it is permitted to read.
 //
 // Reads are serializable, so the page also works while the cluster has no leader.
 
@@ -29,7 +28,7 @@ export class KeysRead {
   readonly #caller: Caller;
   readonly #readable: readonly Span[];
 
-  /** Throws when nobody has logged in though it is needed. */
+  /** Throws for an anonymous caller while authentication is on. */
   constructor(handle: NodeHandle, caller: Caller) {
     permit(handle.auth.checkLogin(caller));
     this.#handle = handle;
@@ -37,7 +36,7 @@ export class KeysRead {
     this.#readable = handle.auth.permitted(caller, "read");
   }
 
-  /** What may be read of [begin, end), in order. */
+  /** The readable parts of [begin, end), in order. */
   spans(begin: Uint8Array, end: Uint8Array | undefined): Span[] {
     return this.#readable.flatMap((span) => {
       const from = compareBytes(span.begin, begin) < 0 ? begin : span.begin;
@@ -46,7 +45,7 @@ export class KeysRead {
     });
   }
 
-  /** All of it. */
+  /** Whether the whole span is readable. */
   mayRead({ begin, end }: Span): boolean {
     return this.#handle.auth.checkRead(this.#caller, begin, end ?? openEnd) === undefined;
   }

@@ -1,5 +1,5 @@
-// Leases with what hangs on them. Locks, elections and registered services are keys with a lease,
-// so they are found here without a search through all keys.
+// Lists leases with their keys. Locks, elections and service registrations are keys with a lease,
+// so they are found here without a scan of all keys.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -19,14 +19,14 @@ import { toBase64 } from "./request.ts";
 
 const leasesMax = 200;
 const queuesMax = 500;
-/** Of all leases together; each has the same share. */
+/** For all leases together, in equal shares. */
 const keysMax = 1_000;
 const valueBytesMax = 4 * 1024;
-/** Of what a leader says of itself; a line shows no more. */
+/** Of the value of an election's leader; a row shows no more. */
 const holderBytesMax = 160;
-/** Part of the time that may go into finding the leases that end first: there may be many. */
+/** The share of time that may go into finding the first leases to expire: there may be many. */
 const searchShare = 1 / 20;
-/** How long the page waits for the time that is left of leases, which the leader alone knows. */
+/** How long to wait for the leases' time to live, which only the leader knows. */
 const leaderWaitMs = 1_000;
 
 type LeaseTime = Pick<LeaseRow, "id" | "leftSeconds">;
@@ -37,7 +37,7 @@ interface Found {
   readonly count: number;
 }
 
-/** The leases that end first, for all who look at the page. */
+/** Caches the leases that expire first, for all viewers of the page. */
 export class FirstLeases {
   #found: Found = { ids: [], count: 0 };
   #nextMs = 0;
@@ -73,9 +73,9 @@ export async function leasesOf(
   };
 }
 
-/** For one answer. */
+/** The state of one request. */
 class LeaseSearch {
-  /** Whether all keys of the leases were looked at. */
+  /** Whether all keys of the leases were scanned. */
   isWhole = true;
   readonly #handle: NodeHandle;
   readonly #caller: Caller;
@@ -115,7 +115,7 @@ class LeaseSearch {
     };
   }
 
-  /** Of those that the leases contend for. Their holders may have other leases. */
+  /** The locks and elections that the leases contend for. Their holders may have other leases. */
   async queueRows(): Promise<QueueRow[]> {
     const queues = await readQueues(this.#keys, this.#prefixes.values());
     return Promise.all(queues.map(async (queue) => this.#queueRow(queue)));
@@ -171,7 +171,7 @@ class LeaseSearch {
   }
 }
 
-/** Undefined for what the user may not know, and what no leader can tell. */
+/** Undefined if permission is denied or there is no leader. */
 async function unlessRefused<T>(work: () => T | Promise<T>): Promise<T | undefined> {
   try {
     return await work();

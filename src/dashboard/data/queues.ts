@@ -5,7 +5,7 @@ import { equalBytes, type LeaseId, prefixEnd, utf8 } from "../../base/index.ts";
 import { KeyValue } from "../../wire/index.ts";
 import type { KeysRead } from "./keys-read.ts";
 
-/** Of all queues of one answer together. Any keys may begin with the name of a lock. */
+/** For all queues of one reply. Unrelated keys may share the prefix of a lock. */
 const contendersMax = 5_000;
 
 export interface Queue {
@@ -16,7 +16,7 @@ export interface Queue {
   readonly holder: KeyValue | undefined;
 }
 
-/** Tells of a key of that lease the prefix of its queue, or undefined if it stands in none. */
+/** Maps a key of this lease to the prefix of its queue; undefined if it is no contender key. */
 export function queueFinder(lease: LeaseId): (key: Uint8Array) => Uint8Array | undefined {
   const suffix = utf8(`/${BigInt.asIntN(64, lease).toString(16)}`);
   return (key) => {

@@ -1,5 +1,5 @@
-// Keeps the last hour of this member's figures in memory, so that the page can show it without a
-// database beside the cluster. A sample is a few numbers; an hour takes some hundred kilobytes.
+// Samples this member's metrics and keeps the last hour in memory, so that the dashboard needs no
+// time series database. An hour takes some hundred kilobytes.
 
 import { bucketsBetween, type MetricsText, quantile } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
@@ -8,10 +8,10 @@ import type { MetricsReader } from "./metrics-reader.ts";
 
 const everyMs = 5_000;
 const keptMs = 3_600_000;
-/** The first two wait for others to let go; the page itself keeps calling the others. */
+/** The first two block on other clients; the page itself polls the other two. */
 const uncountedMethods = new Set(["Lock", "Campaign", "Status", "MemberList"]);
 
-/** A time and the figures then. Those that are not known are NaN, which JSON writes as null. */
+/** A timestamp and its values. Unknown ones are NaN, which JSON writes as null. */
 type Sample = readonly number[];
 
 type Labels = Readonly<Record<string, string>>;
@@ -35,7 +35,7 @@ export class Recorder {
   #sampledMs = performance.now();
 
   constructor(handle: NodeHandle, metrics: MetricsReader, blocking: ReadonlySet<string>) {
-    const isRedisPrompt = ({ cmd = "" }: Labels): boolean => !blocking.has(cmd);
+    const isNonBlocking = ({ cmd = "" }: Labels): boolean => !blocking.has(cmd);
     this.#metrics = metrics;
     this.#measures = new Map<string, Measure>([
       ["puts", this.#rate("etcd_mvcc_put_total")],
@@ -43,8 +43,8 @@ export class Recorder {
       ["ranges", this.#rate("etcd_mvcc_range_total")],
       ["redis", this.#rate("quorate_redis_commands_started_total")],
       ["memcached", this.#rate("quorate_memcached_commands_started_total")],
-      ["requestSeconds", this.#p99("grpc_server_handling_seconds", isPrompt)],
-      ["redisSeconds", this.#p99("quorate_redis_command_duration_seconds", isRedisPrompt)],
+      ["requestSeconds", this.#p99("grpc_server_handling_seconds", isCountedCall)],
+      ["redisSeconds", this.#p99("quorate_redis_command_duration_seconds", isNonBlocking)],
       ["logSeconds", this.#p99("etcd_disk_wal_fsync_duration_seconds")],
       ["diskBytes", () => handle.status().sizeBytes],
       ["memoryBytes", () => process.memoryUsage.rss()],
@@ -100,7 +100,7 @@ export class Recorder {
 }
 
 /** Not a stream, nor one of `uncountedMethods`. */
-function isPrompt({ grpc_type: type, grpc_method: method = "" }: Labels): boolean {
+function isCountedCall({ grpc_type: type, grpc_method: method = "" }: Labels): boolean {
   return type === "unary" && !uncountedMethods.has(method);
 }
 

@@ -1,4 +1,4 @@
-// The data of Redis clients, as the page asks for it.
+// The dashboard's endpoints for Redis keys and values.
 
 import type { Caller } from "../../base/index.ts";
 import type { RedisKeys, RedisValue } from "./answers.ts";
@@ -45,7 +45,7 @@ export async function redisKeys(
   caller: Caller,
 ): Promise<RedisKeys> {
   const databaseIndex = request.count("database", databaseIndexMax);
-  // Before anything is begun: its refusal would find nobody who waits for it.
+  // Validated first: a read that was already started would reject unhandled.
   const [pattern, after] = [request.text("pattern"), request.text("after")];
   const [databases, { keys, next }] = await Promise.all([
     redis.databases(caller),

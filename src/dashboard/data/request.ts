@@ -1,4 +1,4 @@
-// Reads the JSON that the page sends. Bytes are base64, as in the JSON gateway.
+// Parses the JSON body of a dashboard request. Bytes are base64, as in the JSON gateway.
 
 import { emptyBytes, ownValue } from "../../base/index.ts";
 

@@ -1,12 +1,12 @@
-// What has happened to the cluster since this member started, as the member sees it: elections,
-// members that come and go, alarms, a slow disk. It looks once a second and remembers the changes.
+// Records cluster events since this member started: elections, membership changes, alarms, a slow
+// disk. It polls once a second and compares with the previous state.
 
 import { type Buckets, idToHex, system } from "../../base/index.ts";
 import type { Alarm, Member, NodeHandle } from "../../node/handle.ts";
 import type { Happening } from "./answers.ts";
 import type { MetricsReader } from "./metrics-reader.ts";
 
-interface Seen {
+interface ClusterState {
   readonly leader: bigint;
   readonly term: number;
   readonly members: ReadonlyMap<bigint, Member>;
@@ -22,7 +22,7 @@ const everyMs = 1_000;
 const happeningsMax = 500;
 /** A write to the log that takes longer delays everybody. */
 const slowWriteSeconds = 0.5;
-/** A disk that stays slow is told of so often. */
+/** The warning about a slow disk is repeated at this interval. */
 const slowEveryMs = 60_000;
 
 export class Timeline {
@@ -30,15 +30,15 @@ export class Timeline {
   readonly #metrics: MetricsReader;
   readonly #happenings: Happening[] = [];
   readonly #timer: NodeJS.Timeout;
-  #seen: Seen | undefined;
+  #previous: ClusterState | undefined;
   #slowWrites = 0;
-  #toldSlowMs = Number.NEGATIVE_INFINITY;
+  #warnedSlowMs = Number.NEGATIVE_INFINITY;
 
   constructor(handle: NodeHandle, metrics: MetricsReader) {
     this.#handle = handle;
     this.#metrics = metrics;
     this.#add("notice", "This member started");
-    this.#timer = setInterval(() => void this.#look(), everyMs).unref();
+    this.#timer = setInterval(() => void this.#poll(), everyMs).unref();
   }
 
   /** The newest first. */
@@ -50,13 +50,13 @@ export class Timeline {
     clearInterval(this.#timer);
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const read = async () =>
       this.#handle.read(system, false, (reader) => ({
         members: reader.members(),
         alarms: reader.alarms(),
       }));
-    // A member that has stopped refuses, also by throwing at once; its timeline ends with it.
+    // A stopped member throws, also synchronously; its timeline ends with it.
     const state = await read().catch(() => undefined);
     if (state === undefined) {
       return;
@@ -64,24 +64,27 @@ export class Timeline {
     const metrics = await this.#metrics.read([linksMetric, walSyncMetric]);
     const links = metrics.samples(linksMetric).filter(({ value }) => value === 1);
     const { leader, term } = this.#handle.standing;
-    const next: Seen = {
+    const next: ClusterState = {
       leader,
       term,
       members: new Map(state.members.map((member) => [member.id, member])),
       alarms: new Map(state.alarms.map((alarm) => [`${alarm.kind} ${alarm.memberId}`, alarm])),
       connected: new Set(links.map(({ labels }) => labels["Remote"] ?? "")),
     };
-    this.#tellLeader(next);
-    if (this.#seen !== undefined) {
-      this.#tellMembers(this.#seen, next);
-      this.#tellAlarms(this.#seen, next);
+    this.#recordLeader(next);
+    if (this.#previous !== undefined) {
+      this.#recordMembers(this.#previous, next);
+      this.#recordAlarms(this.#previous, next);
     }
-    this.#tellSlowDisk(slowIn(metrics.histogram(walSyncMetric)));
-    this.#seen = next;
+    this.#recordSlowDisk(slowIn(metrics.histogram(walSyncMetric)));
+    this.#previous = next;
   }
 
-  #tellLeader({ leader, term, members }: Seen): void {
-    if (leader === (this.#seen?.leader ?? 0n) && (leader === 0n || term === this.#seen?.term)) {
+  #recordLeader({ leader, term, members }: ClusterState): void {
+    if (
+      leader === (this.#previous?.leader ?? 0n) &&
+      (leader === 0n || term === this.#previous?.term)
+    ) {
       return;
     }
     if (leader === 0n) {
@@ -91,7 +94,7 @@ export class Timeline {
     }
   }
 
-  #tellMembers(before: Seen, { members, connected }: Seen): void {
+  #recordMembers(before: ClusterState, { members, connected }: ClusterState): void {
     for (const [id, { isLearner }] of members) {
       const known = before.members.get(id);
       if (known === undefined) {
@@ -113,7 +116,7 @@ export class Timeline {
     }
   }
 
-  #tellAlarms(before: Seen, { members, alarms }: Seen): void {
+  #recordAlarms(before: ClusterState, { members, alarms }: ClusterState): void {
     for (const [key, { kind, memberId }] of alarms) {
       if (!before.alarms.has(key)) {
         const name = nameOf(members, memberId);
@@ -127,11 +130,11 @@ export class Timeline {
     }
   }
 
-  #tellSlowDisk(slow: number): void {
+  #recordSlowDisk(slow: number): void {
     const count = slow - this.#slowWrites;
     const nowMs = performance.now();
-    if (count > 0 && nowMs - this.#toldSlowMs > slowEveryMs) {
-      this.#toldSlowMs = nowMs;
+    if (count > 0 && nowMs - this.#warnedSlowMs > slowEveryMs) {
+      this.#warnedSlowMs = nowMs;
       this.#slowWrites = slow;
       this.#add("warning", `Slow disk: a write to the log took longer than ${slowWriteSeconds} s`);
     }

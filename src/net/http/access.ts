@@ -37,7 +37,7 @@ export class AccessRules {
     this.#hosts = new Set(hostNames);
   }
 
-  /** The answer to a request for a host name that is not on the list. */
+  /** The error reply for a Host that is not allowed. */
   hostRefusal(request: DoorRequest): HttpReply | undefined {
     const host = hostOf(request.authority);
     if (request.peer.isEncrypted === true || this.#hosts.has("*") || this.#hosts.has(host)) {
@@ -46,7 +46,7 @@ export class AccessRules {
     return errorReply(421, unknownHostText(host));
   }
 
-  /** The answer to a request of a page that may not call. */
+  /** The error reply for an Origin that is not allowed. */
   pageRefusal(request: DoorRequest): HttpReply | undefined {
     const origin = request.header("origin") ?? this.#doubtfulOrigin(request);
     const isAllowed =
@@ -86,7 +86,7 @@ export class AccessRules {
       : origin === `http://${authority}` && isNamed;
   }
 
-  /** Headers that tell a browser that its page may see the answer; none if it may not. */
+  /** The CORS headers for an allowed origin; none for any other. */
   corsHeaders(request: DoorRequest): Headers {
     const origin = this.#origins.has("*") ? "*" : request.header("origin");
     if (origin === undefined || !this.#origins.has(origin)) {

@@ -1,8 +1,7 @@
-// Limits what clients of HTTP/1.1 leave unread, as on every other connection.
+// Backpressure for HTTP/1.1 connections: limits the replies that a client leaves unread.
 //
-// node:http writes a whole answer to its socket at once, and answers pipelined requests in
-// parallel. So large answers are sent in pieces here, each when the previous one has been taken,
-// and one answer at a time.
+// node:http writes a whole reply to its socket at once, and handles pipelined requests in parallel.
+// Here replies are sent one at a time, and large ones in chunks as the socket drains.
 
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -19,10 +18,10 @@ import {
 import { pieceBytes, PiecewiseWriter, type SendPiece } from "./piecewise-writer.ts";
 import { errorReply, flatHeaders } from "./reply.ts";
 
-/** While so many requests of a connection wait for their answers, no more is read from it. */
+/** Reading from a connection pauses while this many of its requests are pending. */
 const waitingRequestsMax = 64;
-/** In place of a large answer when too much waits for all clients together. */
-const tooManyWait = errorReply(503, "too many bytes of replies wait for clients to read them");
+/** Replaces a large reply when the budget for all clients' buffered bytes is used up. */
+const budgetExhausted = errorReply(503, "too many bytes of replies wait for clients to read them");
 
 export interface ConnectionBounds {
   readonly buffered: BufferedTotal;
@@ -33,7 +32,7 @@ export interface ConnectionBounds {
 class HttpConnection {
   readonly #socket: Socket;
   readonly watched: WatchedSocket;
-  #lastAnswer: Promise<void> = Promise.resolve();
+  #lastReply: Promise<void> = Promise.resolve();
   #waitingCount = 0;
 
   constructor(socket: Socket, watched: WatchedSocket) {
@@ -49,17 +48,17 @@ class HttpConnection {
     }
   }
 
-  /** Resolves when all answers before this one have gone; never when the client has first. */
+  /** Resolves when all earlier replies have been sent; never if the client disconnects first. */
   turn(response: ServerResponse): Promise<void> {
-    const before = this.#lastAnswer;
+    const before = this.#lastReply;
     this.#waitingCount++;
     this.#pauseIfFull();
-    this.#lastAnswer = new Promise((resolve) => {
+    this.#lastReply = new Promise((resolve) => {
       response.once("finish", () => {
         if (this.#waitingCount-- === waitingRequestsMax) {
           this.#socket.resume();
         }
-        // An answer may need no turn of the event loop, and then others would never have theirs.
+        // Yields to the event loop: a synchronous reply would otherwise starve other clients.
         setImmediate(resolve);
       });
     });
@@ -81,7 +80,7 @@ export class HttpConnections {
     });
   }
 
-  /** The answers of a connection leave one after the other: resolves when it is this one's turn. */
+  /** Replies on a connection are sequential: resolves when all before this one have been sent. */
   turn(response: ServerResponse): Promise<void> | undefined {
     return this.#of(response)?.turn(response);
   }
@@ -91,7 +90,9 @@ export class HttpConnections {
   }
 
   send(response: ServerResponse, reply: HttpReply): void {
-    const { status, headers, body } = this.#total.refuses(reply.body.length) ? tooManyWait : reply;
+    const { status, headers, body } = this.#total.refuses(reply.body.length)
+      ? budgetExhausted
+      : reply;
     response.writeHead(status, [...flatHeaders(headers), "content-length", String(body.length)]);
     if (response.req.method === "HEAD") {
       response.end();
@@ -104,7 +105,7 @@ export class HttpConnections {
     }
   }
 
-  /** For a response on a socket, or for the socket itself once it has left HTTP. */
+  /** For a response on a socket, or for the socket itself after an upgrade. */
   writer(socket: Socket, target: Writable, send?: SendPiece): PiecewiseWriter {
     return new PiecewiseWriter(target, this.#connections.get(socket)?.watched, send);
   }

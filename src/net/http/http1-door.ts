@@ -5,11 +5,11 @@ import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { FrontEnd } from "../listener/index.ts";
 
-/** How often connections that have become idle are closed while the server stops. */
+/** How often idle connections are closed during shutdown. */
 const idleCheckMs = 20;
 
 export class Http1Door implements FrontEnd {
-  /** HttpConnections does. */
+  /** HttpConnections limits them. */
   readonly boundsUnreadBytes = true;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -17,7 +17,8 @@ export class Http1Door implements FrontEnd {
   constructor(server: Server) {
     this.#server = server;
     // A node:http server starts its header and request timeouts when it listens. This one never
-    // does, so it is told; without that a slow client would hold its connection for ever.
+    // does, so the event is emitted here; otherwise a slow client could hold its connection for
+    // ever.
     server.emit("listening");
   }
 
@@ -35,7 +36,7 @@ export class Http1Door implements FrontEnd {
 
   async close(): Promise<void> {
     this.#server.close();
-    // A kept-alive connection becomes idle when its request is answered: ask again and again.
+    // Polls, since a keep-alive connection becomes idle only when its request is answered.
     while (this.#sockets.size > 0) {
       this.#server.closeIdleConnections();
       await sleep(idleCheckMs);

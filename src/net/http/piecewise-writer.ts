@@ -1,5 +1,5 @@
-// Gives a connection its answers piece by piece, each when the one before has been taken. Of one
-// large write nobody could tell whether its client reads slowly or not at all.
+// Writes replies in chunks, each when the connection has drained. With one large write, a slow
+// reader could not be told from a stalled one.
 
 import type { Writable } from "node:stream";
 import { Fifo } from "../../base/index.ts";
@@ -39,13 +39,13 @@ export class PiecewiseWriter {
     return this.#queuedBytes + this.#target.writableLength;
   }
 
-  get #isOver(): boolean {
+  get #isClosed(): boolean {
     return this.#target.destroyed || this.#target.writableEnded;
   }
 
   /** False asks to wait for `onDrain`. */
   write(bytes: Uint8Array): boolean {
-    if (this.#isOver) {
+    if (this.#isClosed) {
       return false;
     }
     this.#queue.push(bytes);
@@ -57,7 +57,7 @@ export class PiecewiseWriter {
     return parts.map((part) => this.write(part)).at(-1) === true;
   }
 
-  /** What is kept elsewhere for later writes changed by so much. */
+  /** Accounts for bytes that are buffered elsewhere for later writes; negative to release them. */
   hold(bytes: number): void {
     this.#watched?.queue(bytes);
   }
@@ -66,7 +66,7 @@ export class PiecewiseWriter {
     this.#onDrain = callback;
   }
 
-  /** Calls back once, when the target has been given all that was written. */
+  /** Calls back once, when all queued bytes have been passed to the target. */
   whenWritten(callback: () => void): void {
     this.#onWritten.push(callback);
     this.#pump();
@@ -76,10 +76,10 @@ export class PiecewiseWriter {
     this.whenWritten(() => this.#target.end());
   }
 
-  /** Returns whether the target has room for more. */
+  /** Returns whether the target accepts more. */
   #pump(): boolean {
     const target = this.#target;
-    while (this.#queuedBytes > 0 && !target.writableNeedDrain && !this.#isOver) {
+    while (this.#queuedBytes > 0 && !target.writableNeedDrain && !this.#isClosed) {
       let piece = this.#queue.shift() as Uint8Array;
       if (piece.length > pieceBytes) {
         this.#queue.unshift(piece.subarray(pieceBytes));

@@ -36,7 +36,7 @@ export function errorReply(status: number, message: string): HttpReply {
   };
 }
 
-/** Names and values in turns, as node:http takes them. */
+/** Alternating names and values, as node:http takes them. */
 export function flatHeaders(headers: HttpReply["headers"]): string[] {
   const flat: string[] = [];
   for (const [name, value] of headers) {
@@ -54,7 +54,7 @@ export function methodNotAllowed(allowed: string): HttpReply {
   return { ...error, headers: [["allow", allowed], ...error.headers] };
 }
 
-/** Only GET; anything else is told so. */
+/** Replies with 405 to any method but GET. */
 export function onlyGet(handler: HttpHandler): HttpHandler {
   return (request) => (request.method === "GET" ? handler(request) : methodNotAllowed("GET"));
 }

@@ -1,5 +1,5 @@
-// Reads the bodies of HTTP/1.1 requests. Large ones take turns as those of gRPC do, and wait in
-// their clients meanwhile (docs/architecture/protocols.md).
+// Reads the bodies of HTTP/1.1 requests. Large ones queue for the receive budget, as in gRPC, and
+// their sockets are paused meanwhile.
 
 import type { IncomingMessage } from "node:http";
 import {
@@ -13,11 +13,11 @@ import {
 
 const tickMs = 1_000;
 
-/** A large body on its way. Its client is closed if it is slow while the memory is full. */
+/** A large body being received. A slow client is disconnected while memory is exhausted. */
 class Upload implements Holder {
   readonly share: BufferedShare;
   readonly #watched: WatchedSocket | undefined;
-  /** The time for which it waits for its turn does not count. */
+  /** Time in the wait queue does not count. */
   paceMs = Number.POSITIVE_INFINITY;
 
   constructor(total: BufferedTotal, watched: WatchedSocket | undefined) {
@@ -35,7 +35,7 @@ export class RequestBodies {
   readonly #bytesMax: number;
   readonly #total: BufferedTotal;
   readonly #budget: ReceiveBudget;
-  /** Each with what lets it go on. */
+  /** Each with the callback that resumes it. */
   readonly #uploads = new Map<Upload, () => void>();
   #timer: NodeJS.Timeout | undefined;
 

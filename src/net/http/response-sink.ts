@@ -1,7 +1,7 @@
-// An answer over HTTP/1.1 that is written piece by piece.
+// A streamed HTTP/1.1 response.
 //
-// Each write becomes one chunk, however large, since clients such as etcd3gw take a chunk for a
-// message. node:http would make a chunk of each piece that the connection is given.
+// Each write becomes one HTTP chunk, however large, since clients such as etcd3gw take a chunk for
+// a message. node:http would make a chunk of every write to the connection.
 
 import type { ServerResponse } from "node:http";
 import { totalLength } from "../../base/index.ts";

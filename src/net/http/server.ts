@@ -14,7 +14,7 @@ import { type DoorReply, type DoorRequest, errorReply } from "./reply.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseSink } from "./response-sink.ts";
 
-/** Bounds against clients that are slow or never done, milliseconds and bytes. */
+/** Limits against slow clients, in milliseconds and bytes. */
 const limits = {
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,
@@ -34,7 +34,7 @@ export interface Upgrade {
 
 export interface DoorHandlers {
   readonly handle: (request: DoorRequest) => DoorReply | Promise<DoorReply>;
-  /** Takes the connection of a request for a WebSocket, or gives the reply to it. */
+  /** Upgrades the connection to a WebSocket, or returns an error reply. */
   readonly openWebSocket?: (
     request: DoorRequest,
     upgrade: Upgrade,
@@ -88,7 +88,7 @@ export function createHttpServer(
     const response = lastResponse(request, socket);
     const writerOf = (send: SendPiece): PiecewiseWriter =>
       connections.writer(request.socket, socket, send);
-    openWebSocket(doorRequest(request, Buffer.alloc(0), response), { request, head, writerOf })
+    openWebSocket(toHttpRequest(request, Buffer.alloc(0), response), { request, head, writerOf })
       .then((reply) => {
         if (reply !== undefined) {
           response.assignSocket(request.socket);
@@ -103,7 +103,7 @@ export function createHttpServer(
   return server;
 }
 
-/** After a stall of the process timers come first, while a request may be waiting unread. */
+/** After a process pause timers fire first, while a request may still be unread. */
 function closeIfIdle(socket: Socket): void {
   const { bytesRead } = socket;
   setImmediate(() => {
@@ -114,9 +114,9 @@ function closeIfIdle(socket: Socket): void {
 }
 
 /**
- * node:http lets go of a connection if `upgrade` is set, whatever protocol was offered. Others than
- * WebSocket, such as h2c, are declined by an ordinary answer. So is an upgrade that would overtake
- * the answer to an earlier request. `shouldUpgradeCallback` would not be asked about CONNECT.
+ * node:http releases a connection if `upgrade` is set, whatever protocol was offered. Others than
+ * WebSocket, such as h2c, are declined by an ordinary reply. So is an upgrade that would overtake
+ * the reply to an earlier request. `shouldUpgradeCallback` would not be asked about CONNECT.
  */
 class Request extends IncomingMessage {
   // Only declared, since the constructor of IncomingMessage sets it.
@@ -155,7 +155,7 @@ function asksForWebSocket({ headers, method }: IncomingMessage): boolean {
   );
 }
 
-/** A response on a connection that node:http has let go of: the last one on it. */
+/** The last response on a connection that node:http has released. */
 function lastResponse(request: IncomingMessage, socket: Duplex): ServerResponse {
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
@@ -180,10 +180,10 @@ async function serve(
   }
   await connections.input.turn();
   if (request.socket.destroyed) {
-    // A stream would never hear that its client is gone.
+    // A stream would never be notified that its client has disconnected.
     return;
   }
-  const reply = await handler(doorRequest(request, body, response));
+  const reply = await handler(toHttpRequest(request, body, response));
   if ("stream" in reply) {
     reply.stream(new ResponseSink(connections, response));
   } else {
@@ -191,7 +191,7 @@ async function serve(
   }
 }
 
-function doorRequest(
+function toHttpRequest(
   request: IncomingMessage,
   body: Buffer,
   response: ServerResponse,

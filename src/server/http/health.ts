@@ -1,9 +1,8 @@
-// /health, /livez and /readyz, as etcd answers them.
+// The probes /health, /livez and /readyz, as in etcd.
 //
-// /health is the older one: it checks alarms, leader and one read, and answers in one word. /livez
-// tells whether this process should be restarted (can it read its own state?). /readyz tells
-// whether it should receive traffic (no corruption, reads succeed, not a learner). Each check also
-// has a path of its own.
+// /health is the oldest: it checks alarms, leader and one read. /livez tells whether this process
+// should be restarted (can it read its own state?). /readyz tells whether it should receive traffic
+// (no corruption, reads succeed, not a learner). Each check also has a path of its own.
 
 import type { Counter, Logger, MetricFamily, MetricsRegistry } from "../../base/index.ts";
 import type { Gauge } from "../../base/index.ts";

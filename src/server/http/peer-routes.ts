@@ -1,5 +1,5 @@
-// The HTTP answers on the peer port, as in etcd: the version, and the member list from which a new
-// member learns its id.
+// The HTTP endpoints of the peer port, as in etcd: the version, and the member list from which a
+// new member learns its id.
 
 import { createServer, type Server } from "node:http";
 import type { Member, NodeHandle } from "../../node/handle.ts";
@@ -26,7 +26,7 @@ export function createPeerHttpServer(handle: () => NodeHandle, versions: HttpVer
     } else if (request.method !== "GET") {
       answer(405, "Method Not Allowed\n");
     } else if (request.url === "/members") {
-      // A node that stops throws where it is asked.
+      // A stopping node throws synchronously.
       new Promise<readonly Member[]>((resolve) => {
         resolve(handle().read(system, false, (state) => state.members()));
       }).then(
@@ -43,7 +43,7 @@ export function createPeerHttpServer(handle: () => NodeHandle, versions: HttpVer
       answer(404, "404 page not found\n");
     }
   });
-  // Time limits begin when a server listens; this one is told that it does.
+  // Timeouts start with this event, and this server never listens itself.
   server.emit("listening");
   return server;
 }

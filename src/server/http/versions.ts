@@ -5,7 +5,7 @@ import type { HttpReply } from "../../net/http2/contract.ts";
 import { jsonReply } from "../../net/http/index.ts";
 
 export interface HttpVersions {
-  /** The etcd version that this server passes for, e.g. "3.6.7". */
+  /** The etcd version that this server reports, e.g. "3.6.7". */
   readonly etcdServer: string;
   readonly etcdCluster: string;
   readonly storage: string;

@@ -17,7 +17,7 @@ import { JsonError, JsonReader } from "./json-text.ts";
 import type { ReplyQueue } from "./reply-queue.ts";
 import type { DoorRequest, StreamSink } from "../../../net/http/index.ts";
 
-/** An error as the gateway answers it. */
+/** An error in the gateway's format. */
 export interface Failure {
   readonly status: GrpcStatus;
   readonly message: string;
@@ -30,8 +30,8 @@ const httpStatuses: readonly number[] = [
 export const jsonType = ["content-type", "application/json"] as const;
 
 /**
- * The request messages of a body, whose JSON texts stand one after the other. A method that takes
- * one request looks at the first. Throws JsonError.
+ * The request messages in a body of concatenated JSON values. A method that takes one request uses
+ * the first. Throws JsonError.
  */
 export function* messagesFrom(
   text: string,
@@ -60,7 +60,7 @@ const timeoutUnitsMs: Readonly<Record<string, number>> = {
   n: 1e-6,
 };
 
-/** How long the client waits (Grpc-Timeout), milliseconds; undefined for ever. Throws JsonError. */
+/** The client's Grpc-Timeout in milliseconds; undefined for none. Throws JsonError. */
 export function timeoutOf(request: DoorRequest): number | undefined {
   const header = request.header("grpc-timeout") ?? "";
   if (header === "") {
@@ -74,7 +74,7 @@ export function timeoutOf(request: DoorRequest): number | undefined {
   return timeoutMs === 0 ? undefined : timeoutMs;
 }
 
-/** Errors that are answers carry a gRPC status; any other goes on to the server's log. */
+/** Expected errors carry a gRPC status; any other is rethrown, and logged by the server. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof JsonError) {
     return { status: grpcStatus.invalidArgument, message: error.message };
@@ -106,7 +106,7 @@ class DeadlineError extends Error {
   }
 }
 
-/** What `work` gives; rejects when the client's time is over before. */
+/** The result of `work`; rejects if the call's deadline passes first. */
 export function beforeDeadline<T>(call: GatewayCall, work: () => T | Promise<T>): T | Promise<T> {
   if (call.deadlineMs === undefined) {
     return work();
@@ -122,7 +122,7 @@ export function beforeDeadline<T>(call: GatewayCall, work: () => T | Promise<T>)
 
 type Repeat = readonly [handle: UnaryHandler, request: Uint8Array];
 
-/** What a service sees of a call that came as JSON. */
+/** The call context that a service gets for a JSON request. */
 export class GatewayCall implements CallContext {
   readonly path: string;
   readonly deadlineMs: number | undefined;
@@ -148,7 +148,7 @@ export class GatewayCall implements CallContext {
     }
   }
 
-  /** Its time was over before it was answered. */
+  /** The deadline passed before the reply. */
   get isExpired(): boolean {
     return this.#isExpired;
   }
@@ -172,19 +172,19 @@ export class GatewayCall implements CallContext {
     this.#repeat = [handle, request];
   }
 
-  /** How the last reply can be made again. That does not hold for the next one. */
+  /** Takes the means to recompute the last reply; they do not apply to the next one. */
   takeRepeat(): Repeat | undefined {
     const repeat = this.#repeat;
     this.#repeat = undefined;
     return repeat;
   }
 
-  /** It was answered. */
+  /** Call once the reply has been sent. */
   ended(): void {
     clearTimeout(this.#timer);
   }
 
-  /** The name in a client's certificate is not taken for a user here, as in etcd. */
+  /** As in etcd, the name in a client's certificate does not identify a user here. */
   get peer(): CallContext["peer"] {
     return { ...this.#request.peer, certificateCommonName: undefined };
   }
@@ -195,7 +195,7 @@ export class GatewayCall implements CallContext {
     return performance.now() - this.#startedMs;
   }
 
-  /** The token's header passes as it is; others by grpc-gateway's prefix. */
+  /** The authorization header is passed as it is; other metadata needs grpc-gateway's prefix. */
   metadata(name: string): string | undefined {
     return name === "authorization"
       ? this.#request.header(name)
@@ -211,13 +211,13 @@ export class GatewayCall implements CallContext {
   }
 }
 
-/** Where a stream's requests come from, as far as it can be told to wait. */
+/** Flow control for the source of a stream's requests. */
 export interface RequestSource {
   pause(): void;
   resume(): void;
 }
 
-/** A streaming call whose requests and answers are JSON; every answer is one line. */
+/** A streaming call with JSON requests and replies; each reply is one line. */
 export class GatewayStream implements StreamCall {
   readonly #call: GatewayCall;
   readonly #handle: StreamHandler;
@@ -231,7 +231,7 @@ export class GatewayStream implements StreamCall {
   #onMessage: (message: Uint8Array) => void = () => {};
   #onHalfClose: () => void = () => {};
 
-  /** `onEnd` is told of the call's end, once. */
+  /** `onEnd` is called once, when the call ends. */
   constructor(
     call: GatewayCall,
     handle: StreamHandler,
@@ -248,7 +248,7 @@ export class GatewayStream implements StreamCall {
     this.#onEnd = onEnd;
   }
 
-  /** Begins the call: once, before any message. A service of a node that stops refuses it here. */
+  /** Starts the call: once, before any message. A stopping node rejects it here. */
   begin(): void {
     this.#call.onCancel(() => {
       if (this.#call.isExpired) {
@@ -335,7 +335,7 @@ export class GatewayStream implements StreamCall {
     this.fail(error);
   }
 
-  /** The same for an error that the service does not know of. It hears of it as a cancellation. */
+  /** Ends the call with an error from outside the service, which sees a cancellation. */
   failWith(error: unknown): void {
     try {
       this.fail(failureOf(error));

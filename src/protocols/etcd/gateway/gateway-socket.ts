@@ -1,6 +1,6 @@
-// The JSON gateway over a WebSocket, as in etcd (grpc-websocket-proxy). Every message of the client
-// is a request as JSON, and every answer is a message: {"result": ...} or {"error": ...} for
-// streams, the bare reply for calls with one reply, after which the connection is closed.
+// The JSON gateway over a WebSocket, as in etcd (grpc-websocket-proxy). Each client message is a
+// JSON request, and each reply is one message: {"result": ...} or {"error": ...} for streams, and
+// the bare reply for unary calls, after which the connection is closed.
 //
 // Browsers cannot set headers for a WebSocket, so a token may be sent as the subprotocol "Bearer,
 // <token>".

@@ -45,11 +45,11 @@ import type { DoorReply, DoorRequest, StreamSink } from "../../../net/http/index
 export interface GatewayOptions extends ReplyMemory {
   /** The services of the API. */
   readonly services: readonly Service[];
-  /** Told of each call's end, as the gRPC server tells. */
+  /** Called at the end of each call, as by the gRPC server. */
   readonly onCallEnd: (path: string, status: GrpcStatus, elapsedMs: number) => void;
 }
 
-/** What a path of the gateway calls. */
+/** The gRPC method behind a path of the gateway. */
 export interface GatewayTarget {
   /** "/package.Service/Method". */
   readonly path: string;
@@ -95,7 +95,7 @@ export class Gateway {
   find(path: string): GatewayTarget | undefined {
     const prefix = prefixes.find((each) => path.startsWith(each)) ?? path;
     const route = path.slice(prefix.length);
-    // Clients name what they like, "constructor" too: only what the table itself has is a route.
+    // The path is client input and may be "constructor": only own properties are routes.
     const known = ownValue(gatewayRoutes, route);
     const [service = "", method = ""] = known ?? [];
     const handler = this.#options.services.find(({ name }) => name === service)?.methods[method];
@@ -105,7 +105,7 @@ export class Gateway {
       : { path: `/${service}/${method}`, handler, descriptor };
   }
 
-  /** Calls a method with one request and one reply; the reply is a failure's when it fails. */
+  /** Calls a unary method. Errors become error replies. */
   async unary(
     call: GatewayCall,
     handle: UnaryHandler,

@@ -1,8 +1,9 @@
-// Encodes replies as JSON in the form of etcd's gateway: fields have the names of the .proto files,
-// zero values are omitted, 64-bit numbers are strings, bytes are base64, and enums are names.
+// Encodes replies as JSON in the format of etcd's gateway: fields have the names of the .proto
+// files, zero values are omitted, 64-bit numbers are strings, bytes are base64, and enums are
+// names.
 //
-// The text is made piece by piece, straight from the encoded message. So a field must stand in one
-// place there, as it does in all replies of the services.
+// The text is produced incrementally, straight from the protobuf bytes. So the occurrences of a
+// field must be contiguous there, as they are in all replies of the services.
 
 import { DecodeError, totalLength } from "../../../base/index.ts";
 import type { ReplyBytes } from "../../../net/http2/contract.ts";
@@ -15,14 +16,14 @@ const pieceLength = 60 * 1024;
 const windowBytes = 32 * 1024;
 /** A tag, and a number or length. */
 const fieldHeadBytesMax = 20;
-/** More and smaller parts are joined at once, since each may keep a block of history in memory. */
+/** More and smaller parts are concatenated up front, since each may pin a block of history. */
 const keptPartsMax = 64;
 const keptPartBytesMin = 8 * 1024;
 const noBytes: Buffer = Buffer.alloc(0);
 
 interface OpenMessage {
   readonly fields: ReplyMessage;
-  /** In the whole reply. */
+  /** An offset in the whole reply. */
   readonly end: number;
   readonly outer: OpenMessage | undefined;
   last: ReplyField | undefined;
@@ -41,7 +42,7 @@ export class JsonReply {
   #window = noBytes;
   #windowStart = 0;
   #open: OpenMessage | undefined;
-  /** Of a field of bytes that has begun. */
+  /** Of the bytes field that is being written. */
   #bytesLeft = 0;
   #text: string;
 
@@ -70,7 +71,7 @@ export class JsonReply {
     return this.#open === undefined;
   }
 
-  /** Empty behind the last one. Throws DecodeError. */
+  /** Empty after the last piece. Throws DecodeError. */
   takePiece(): string {
     this.isAtLastPiece();
     const piece = this.#text;
@@ -82,7 +83,7 @@ export class JsonReply {
     return this.#windowStart + this.#reader.offset;
   }
 
-  /** Afterwards the reader has so many bytes, or all that are left. */
+  /** Ensures that the reader has `sizeBytes`, or all that are left. */
   #fill(sizeBytes: number): void {
     const { offset, limit } = this.#reader;
     if (limit - offset >= sizeBytes || this.#nextPart === this.#parts.length) {
@@ -176,7 +177,7 @@ export class JsonReply {
   }
 }
 
-/** Returns what stands before its value. */
+/** Returns the JSON text that precedes the field's value. */
 function beginField(open: OpenMessage, field: ReplyField): string {
   const { last } = open;
   if (field === last && field.isRepeated) {

@@ -20,7 +20,7 @@ export function jsonToMessage(type: string, json: JsonValue): Uint8Array {
   return writer.finish();
 }
 
-/** Writes from the last field to the first, as the writer wants it. */
+/** Writes from the last field to the first, since the writer fills its buffer backwards. */
 function writeMessage(message: Message, json: JsonObject, depth: number): void {
   if (depth > messageDepthMax) {
     throw new JsonError("nested too deeply");
@@ -146,7 +146,7 @@ const base64Text = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)={0,2}$/;
 function asBytes(value: JsonValue, name: string): Uint8Array {
   if (typeof value === "string") {
     const bytes = Buffer.from(value, "base64");
-    // Node.js skips what is no digit. Encoding it again is far faster than a look at each one.
+    // Node.js skips invalid characters. Encoding again is far faster than checking each one.
     if (bytes.toString("base64") === value || isBase64(value)) {
       return bytes;
     }

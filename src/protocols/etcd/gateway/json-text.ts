@@ -2,7 +2,7 @@
 // two fields with the same name. Here a number keeps its text, and an object is a list of its
 // fields.
 
-/** JSON that is not what the message asks for; the text is for the client. */
+/** Malformed JSON, or JSON that does not fit the message. The text is for the client. */
 export class JsonError extends Error {
   override name = "JsonError";
 }
@@ -22,7 +22,7 @@ export class JsonObject {
 
 export type JsonValue = string | boolean | null | JsonNumber | JsonObject | readonly JsonValue[];
 
-/** As deep as any request may be, and objects and lists alternate. */
+/** Allows the deepest valid request, in which objects and arrays alternate. */
 const depthMax = 1_000;
 
 const number = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
@@ -35,7 +35,7 @@ const literals = [
   ["null", null],
 ] as const;
 
-/** The values that stand one after the other in a text, as far as `next` is called. */
+/** Reads concatenated JSON values, one for each call of `next`. */
 export class JsonReader {
   readonly #text: string;
   #at = 0;
@@ -186,7 +186,7 @@ const numberLengthMax = 100;
 /** Of the largest 64-bit number. */
 const digitsMax = 20;
 
-/** The whole number that a JSON number says, "1.20e1" too; undefined for any other text. */
+/** The integer value of a JSON number, "1.20e1" too; undefined for any other text. */
 export function wholeNumber(text: string): bigint | undefined {
   const found = text.length > numberLengthMax ? null : parts.exec(text);
   if (found === null) {

@@ -1,18 +1,18 @@
-// Turns the replies of one call into JSON as its client reads them, in time slices that all calls
-// share (docs/architecture/protocols.md).
+// Encodes the replies of one call as JSON at the pace of its client, in time slices that all calls
+// share.
 
 import { Fifo, type TimeSlices } from "../../../base/index.ts";
 import type { StreamSink } from "../../../net/http/index.ts";
 import type { JsonReply } from "./json-reply.ts";
 
-/** Beyond this a stream is asked to wait. */
+/** Beyond this a stream gets backpressure. */
 const queuedBytesMax = 64 * 1024;
 /** Enough for the largest usual event, so that not all its watchers hold a part of it at once. */
-const stepPiecesMax = 40;
+const batchPiecesMax = 40;
 
 export interface ReplyEncoding {
   readonly slices: TimeSlices;
-  /** Told of errors that are no answers. */
+  /** Called with errors that have no gRPC status. */
   readonly onUnexpected: (error: unknown) => void;
 }
 
@@ -39,7 +39,7 @@ export class ReplyQueue {
     sink.onDrain(() => {
       if (this.#waitsFor === "sink") {
         this.#waitsFor = undefined;
-        this.#goOn();
+        this.#flush();
       }
     });
   }
@@ -56,12 +56,12 @@ export class ReplyQueue {
   write(reply: JsonReply): boolean {
     this.#replies.push(reply);
     this.#count(reply.sizeBytes);
-    this.#goOn();
+    this.#flush();
     this.#isDrainDue ||= this.#waitsFor === "sink" || this.#queuedBytes > queuedBytesMax;
     return !this.#isDrainDue;
   }
 
-  /** The same before a write, if other answers fill the connection. */
+  /** Checks for backpressure before a write, since other replies may fill the connection. */
   hasRoom(): boolean {
     const hasRoom = this.#sink.hasRoom();
     if (!hasRoom) {
@@ -71,7 +71,7 @@ export class ReplyQueue {
     return hasRoom;
   }
 
-  /** Ends the answer behind all replies, and `lastText`. */
+  /** Ends the response after all replies and `lastText`. */
   end(lastText?: string): void {
     const end = (): void => {
       this.#onEmpty = undefined;
@@ -86,18 +86,18 @@ export class ReplyQueue {
     }
   }
 
-  /** For an error that is no answer. */
+  /** For an unexpected error. */
   abort(error: unknown): void {
     this.#encoding.onUnexpected(error);
     this.#sink.abort();
   }
 
-  #goOn(): void {
+  #flush(): void {
     if (this.#waitsFor !== undefined) {
       return;
     }
     if (this.#encoding.slices.admits()) {
-      this.#step();
+      this.#writeBatch();
     } else {
       this.#awaitSlice();
     }
@@ -107,11 +107,11 @@ export class ReplyQueue {
     this.#waitsFor = "slice";
     this.#encoding.slices.enqueue(() => {
       this.#waitsFor = undefined;
-      this.#step();
+      this.#writeBatch();
     });
   }
 
-  #step(): void {
+  #writeBatch(): void {
     try {
       this.#writePieces();
     } catch (error) {
@@ -129,7 +129,7 @@ export class ReplyQueue {
 
   #writePieces(): void {
     for (let count = 0; this.#waitsFor === undefined && this.#replies.length > 0; count++) {
-      if (count === stepPiecesMax) {
+      if (count === batchPiecesMax) {
         this.#awaitSlice();
       } else if (!this.#sink.hasRoom() || !this.#writePiece(this.#replies.peek() as JsonReply)) {
         this.#waitsFor = "sink";

@@ -1,4 +1,4 @@
-// How each field of a message is written as JSON, worked out once for each type.
+// Caches for each message type how its fields are written as JSON.
 
 import {
   enumDescriptors,
@@ -9,14 +9,14 @@ import {
 
 export interface ReplyField {
   readonly name: string;
-  /** The text before its value, at the start of an object and further on. */
+  /** The text before the value, for the first field of an object and for later ones. */
   readonly firstLabel: string;
   readonly laterLabel: string;
-  /** Fields that exclude each other have the same. */
+  /** Fields of one oneof share a bit. */
   readonly bit: number;
   readonly isRepeated: boolean;
   readonly isBytes: boolean;
-  /** Reads a value that has no length. */
+  /** Reads a value that is not length-delimited. */
   readonly textOf: ((reader: Reader) => string) | undefined;
   readonly message: ReplyMessage | undefined;
 }
@@ -32,7 +32,7 @@ export function replyMessageOf(type: string): ReplyMessage {
     return known;
   }
   const message: (ReplyField | undefined)[] = [];
-  // Before its fields, since a transaction may hold another.
+  // Registered before its fields, since transactions are recursive.
   messages.set(type, message);
   const fields = messageDescriptors[type]?.fields ?? [];
   for (const [at, descriptor] of fields.entries()) {
@@ -68,7 +68,7 @@ const scalarTexts: Readonly<Record<string, ReplyField["textOf"]>> = {
   fixed64: (reader) => `"${reader.fixed64Big()}"`,
 };
 
-/** Most numbers need no bigint, which is slow. Others stay unread. */
+/** Avoids a slow bigint for most numbers. Larger ones are left unread. */
 function readSmall(reader: Reader): number | undefined {
   const { offset } = reader;
   const value = reader.int64();

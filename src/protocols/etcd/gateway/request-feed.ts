@@ -1,10 +1,10 @@
-// Hands requests to a stream as fast as it takes them. One body, or one message of a WebSocket, may
-// hold a million.
+// Feeds requests to a stream in batches, with backpressure. One body or WebSocket message may hold
+// a million.
 
 import { Fifo, type TimeSlices } from "../../../base/index.ts";
 import type { GatewayStream, RequestSource } from "./gateway-call.ts";
 
-const stepMessagesMax = 100;
+const batchMessagesMax = 100;
 
 export class RequestFeed implements RequestSource {
   readonly #slices: TimeSlices;
@@ -12,9 +12,9 @@ export class RequestFeed implements RequestSource {
   readonly #stream: GatewayStream;
   readonly #waiting = new Fifo<Iterator<Uint8Array>>();
   #isPaused = false;
-  #isStepDue = false;
+  #isScheduled = false;
 
-  /** Without a `socket` that brings more, the requests end with those of the first `add`. */
+  /** Without a `socket`, the stream is half-closed after the requests of the first `add`. */
   constructor(
     slices: TimeSlices,
     socket: RequestSource | undefined,
@@ -32,8 +32,8 @@ export class RequestFeed implements RequestSource {
       return;
     }
     this.#waiting.push(messages[Symbol.iterator]());
-    if (!this.#isStepDue) {
-      this.#step();
+    if (!this.#isScheduled) {
+      this.#feedBatch();
     }
   }
 
@@ -44,36 +44,36 @@ export class RequestFeed implements RequestSource {
 
   resume(): void {
     this.#isPaused = false;
-    this.#goOn();
+    this.#schedule();
   }
 
-  #goOn(): void {
+  #schedule(): void {
     if (this.#waiting.length === 0) {
       this.#socket?.resume();
-    } else if (!this.#isStepDue) {
+    } else if (!this.#isScheduled) {
       this.#socket?.pause();
-      this.#isStepDue = true;
+      this.#isScheduled = true;
       this.#slices.enqueue(() => {
-        this.#isStepDue = false;
-        this.#step();
+        this.#isScheduled = false;
+        this.#feedBatch();
       });
     }
   }
 
-  #step(): void {
+  #feedBatch(): void {
     try {
-      for (let i = 0; i < stepMessagesMax && !this.#isPaused && this.#waiting.length > 0; i++) {
-        this.#handNext();
+      for (let i = 0; i < batchMessagesMax && !this.#isPaused && this.#waiting.length > 0; i++) {
+        this.#feedNext();
       }
     } catch (error) {
       this.#stream.failWith(error);
     }
     if (!this.#isPaused) {
-      this.#goOn();
+      this.#schedule();
     }
   }
 
-  #handNext(): void {
+  #feedNext(): void {
     const next = this.#stream.isEnded ? undefined : this.#waiting.peek()?.next();
     if (next?.done === false) {
       this.#stream.receive(next.value);

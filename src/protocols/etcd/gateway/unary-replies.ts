@@ -1,5 +1,5 @@
-// Gets the reply to a call with one request. One that is long and finds no memory is dropped, and
-// made again in its turn (docs/architecture/protocols.md).
+// Computes unary replies within the memory budget. A large reply that does not fit is dropped, and
+// recomputed when it reaches the head of the wait queue.
 
 import { grpcStatus, type TimeSlices } from "../../../base/index.ts";
 import type { UnaryHandler } from "../../../net/http2/contract.ts";
@@ -20,7 +20,7 @@ export interface ReplyMemory {
   readonly largeReplies: LargeReplies;
 }
 
-/** All of its text, or a reply of several pieces that has been given room. */
+/** The whole text, or a reply of several pieces for which memory is reserved. */
 export type UnaryReply = string | JsonReply;
 
 export class UnaryReplies {
@@ -32,7 +32,7 @@ export class UnaryReplies {
     this.#slices = slices;
   }
 
-  /** A reply that has waited for `promisedBytes` keeps its turn, unless it has grown much. */
+  /** A reply that has waited for `promisedBytes` does not queue again, unless it has grown much. */
   async get(
     call: GatewayCall,
     type: string,
@@ -69,11 +69,11 @@ export class UnaryReplies {
   }
 }
 
-class NoRoomError extends Error {
-  override name = "NoRoomError";
+class NoCapacityError extends Error {
+  override name = "NoCapacityError";
   readonly status = grpcStatus.unavailable;
 }
 
 function refuse(): never {
-  throw new NoRoomError(noRoomForReply);
+  throw new NoCapacityError(noRoomForReply);
 }
