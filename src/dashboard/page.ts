@@ -128,7 +128,7 @@ const clusterView = `
 
 const usersView = `
 <section id="users" class="view scroll" aria-label="Users" hidden>
-<div id="own-rights" class="card"></div>
+<div id="own-permissions" class="card"></div>
 <div class="columns">
 <div id="users-card" class="card" hidden>
 <h2 id="users-title">Users</h2>

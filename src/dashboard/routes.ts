@@ -9,7 +9,7 @@ import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { HttpReply } from "../net/http2/contract.ts";
-import { type DoorRequest, methodNotAllowed, notFound, reply } from "../net/http/index.ts";
+import { type HttpRequest, methodNotAllowed, notFound, reply } from "../net/http/index.ts";
 import { iconSvg, pageHtml } from "./page.ts";
 import { styleCss } from "./style.ts";
 
@@ -37,7 +37,7 @@ const answers = new Map<string, () => HttpReply | Promise<HttpReply>>([
 /** Answers the paths of the dashboard; undefined for any other. */
 export function dashboardReply(
   path: string,
-  { method }: DoorRequest,
+  { method }: HttpRequest,
 ): HttpReply | Promise<HttpReply> | undefined {
   const answer = answers.get(path);
   return answer === undefined || method === "GET" || method === "HEAD"

@@ -348,7 +348,9 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
   it("leaves nothing of one user to the next", async () => {
     await page.evaluate("window.isOfAnn = true");
     const ended = { status: 401, json: { code: 16, message: "invalid auth token" } };
-    await page.route("**/dashboard/data/rights", (route) => route.fulfill(ended), { times: 1 });
+    await page.route("**/dashboard/data/permissions", (route) => route.fulfill(ended), {
+      times: 1,
+    });
     await page.getByLabel("User", { exact: true }).fill("root");
     await page.getByLabel("Password").fill("secret of root");
     await press("Sign in");

@@ -3,9 +3,9 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Caller, nobody, noMember, toLeaseId, utf8 } from "../../src/base/index.ts";
 import { PrometheusRegistry } from "../../src/server/metrics/prometheus-registry.ts";
-import type { Leases } from "../../src/dashboard/data/answers.ts";
+import type { Leases } from "../../src/dashboard/data/replies.ts";
 import { DashboardData } from "../../src/dashboard/data/index.ts";
-import type { DoorRequest } from "../../src/net/http/reply.ts";
+import type { HttpRequest } from "../../src/net/http/reply.ts";
 import { PermissionType, PutRequest } from "../../src/wire/index.ts";
 import { FakeNode } from "../protocols/etcd/fake-node.ts";
 
@@ -38,7 +38,7 @@ async function ask(question: string, request: unknown, asked = data): Promise<An
     header: () => undefined,
     peer: { address: "127.0.0.1:1", certificateCommonName: undefined },
     body: utf8(body),
-  } as unknown as DoorRequest);
+  } as unknown as HttpRequest);
   return JSON.parse(Buffer.from(reply?.body ?? []).toString()) as Answer;
 }
 
@@ -176,7 +176,7 @@ it("a lock is held by its oldest key, whichever leases are looked at", async () 
 
 it("a learner offers no changes", async () => {
   node.statusOverrides = { isLearner: true };
-  expect(await ask("rights", {})).toMatchObject({ write: [] });
+  expect(await ask("permissions", {})).toMatchObject({ write: [] });
   node.statusOverrides = {};
 });
 
@@ -189,12 +189,12 @@ it("a page for reading alone offers no changes", async () => {
     isReadOnly: true,
   };
   const readOnly = new DashboardData(options, new PrometheusRegistry());
-  expect(await ask("rights", {}, readOnly)).toMatchObject({
+  expect(await ask("permissions", {}, readOnly)).toMatchObject({
     read: [{ begin: "" }],
     write: [],
   });
   readOnly.close();
-  expect(await ask("rights", {})).toMatchObject({ isOn: false, write: [{ begin: "" }] });
+  expect(await ask("permissions", {})).toMatchObject({ isOn: false, write: [{ begin: "" }] });
 });
 
 it("requests without their form are refused with a reason", async () => {

@@ -14,7 +14,7 @@ import { keysText } from "../../src/dashboard/browser/access/keys-text.ts";
 import { compactJson, formattedJson } from "../../src/dashboard/browser/keys/json-text.ts";
 import { instancesOf } from "../../src/dashboard/browser/live/services.ts";
 import { patternOf } from "../../src/dashboard/browser/redis/pattern.ts";
-import type { LeaseRow } from "../../src/dashboard/data/answers.ts";
+import type { LeaseRow } from "../../src/dashboard/data/replies.ts";
 import {
   countOf,
   durationText,

@@ -12,7 +12,7 @@ import { KeysView } from "./keys/view.ts";
 import { ChangesView } from "./live/changes.ts";
 import { LeasesView } from "./live/leases.ts";
 import { RedisView } from "./redis/view.ts";
-import { Rights } from "./rights.ts";
+import { UserPermissions } from "./permissions.ts";
 import { SignIn } from "./sign-in.ts";
 import { type View, Views } from "./views.ts";
 
@@ -20,16 +20,16 @@ const pollIntervalMs = 2_000;
 
 const gateway = new Gateway();
 const watch = new ClusterWatch(gateway);
-const rights = new Rights(gateway);
+const permissions = new UserPermissions(gateway);
 const signIn = new SignIn(gateway, welcome, () => views.lock());
 const views = new Views(
   new Map<string, View>([
-    ["keys", new KeysView(gateway, rights)],
+    ["keys", new KeysView(gateway, permissions)],
     ["redis", new RedisView(gateway)],
-    ["changes", new ChangesView(gateway, rights, openKey)],
+    ["changes", new ChangesView(gateway, permissions, openKey)],
     ["leases", new LeasesView(gateway, openKey)],
     ["cluster", new ClusterPage(gateway, watch)],
-    ["users", new UsersView(gateway, rights)],
+    ["users", new UsersView(gateway, permissions)],
   ]),
   showFailure,
 );
@@ -46,14 +46,14 @@ function nowMs(): number {
 /** Polls once and renders the result. */
 async function refresh(): Promise<void> {
   try {
-    const hasChanged = await rights.load();
+    const hasChanged = await permissions.load();
     // Another request may have been refused meanwhile.
     if (signIn.isWanted) {
       return;
     }
     if (hasChanged || !isStarted) {
       isStarted = true;
-      signIn.welcome(rights.user);
+      signIn.welcome(permissions.user);
       document.body.className = "";
       views.start();
     }
@@ -103,7 +103,7 @@ async function poll(): Promise<void> {
 
 /** Reloads the page for a different user, so that nothing of the previous user's data remains. */
 function welcome(user: string): void {
-  if (rights.user === "" || rights.user === user) {
+  if (permissions.user === "" || permissions.user === user) {
     isStarted = false;
     void poll();
     return;

@@ -4,10 +4,14 @@
 import { type Caller, permit } from "../../base/index.ts";
 import type { AuthReader, NodeHandle } from "../../node/handle.ts";
 import { PermissionType } from "../../wire/index.ts";
-import type { RightsRow, SpanRow, Users } from "./answers.ts";
+import type { PermissionsRow, SpanRow, Users } from "./replies.ts";
 import { toBase64 } from "./request.ts";
 
-export function rightsOf(handle: NodeHandle, caller: Caller, isReadOnly: boolean): RightsRow {
+export function permissionsOf(
+  handle: NodeHandle,
+  caller: Caller,
+  isReadOnly: boolean,
+): PermissionsRow {
   const { auth, standing } = handle;
   permit(auth.checkLogin(caller));
   return {

@@ -14,9 +14,9 @@ import {
 } from "../../base/index.ts";
 import type { HttpReply } from "../../net/http2/contract.ts";
 import type { NodeHandle } from "../../node/handle.ts";
-import { type DoorRequest, jsonReply, methodNotAllowed } from "../../net/http/index.ts";
-import { rightsOf, usersOf } from "./access.ts";
-import type { Happening, Hour } from "./answers.ts";
+import { type HttpRequest, jsonReply, methodNotAllowed } from "../../net/http/index.ts";
+import { permissionsOf, usersOf } from "./access.ts";
+import type { ClusterEvent, Hour } from "./replies.ts";
 import type { MetricsReader } from "./metrics-reader.ts";
 import { keyLevel } from "./key-level.ts";
 import { searchKeys } from "./key-search.ts";
@@ -57,7 +57,7 @@ export class DashboardData {
     this.#timeline = new Timeline(handle, metrics);
     const firstLeases = new FirstLeases();
     this.#answers = new Map<string, Answer>([
-      ["rights", (_, caller) => rightsOf(handle, caller, isReadOnly)],
+      ["permissions", (_, caller) => permissionsOf(handle, caller, isReadOnly)],
       ["users", (_, caller) => usersOf(handle, caller)],
       ["keys", (request, caller) => keyLevel(new KeysRead(handle, caller), request)],
       ["search", (request, caller) => searchKeys(new KeysRead(handle, caller), request)],
@@ -66,7 +66,7 @@ export class DashboardData {
       ["redis-value", (request, caller) => redisValue(redis, request, caller)],
       ["hour", (request, caller) => this.#hour(request, caller)],
       ["sign-out", (_, caller, token) => this.#signOut(caller, token)],
-      ["timeline", (_, caller) => this.#happenings(caller)],
+      ["timeline", (_, caller) => this.#events(caller)],
     ]);
   }
 
@@ -88,13 +88,13 @@ export class DashboardData {
     return this.#recorder.since(request.count("after", Number.MAX_SAFE_INTEGER));
   }
 
-  #happenings(caller: Caller): { readonly happenings: readonly Happening[] } {
+  #events(caller: Caller): { readonly events: readonly ClusterEvent[] } {
     permit(this.#options.handle.auth.checkLogin(caller));
-    return { happenings: this.#timeline.happenings };
+    return { events: this.#timeline.events };
   }
 
   /** Undefined for any other path. */
-  reply(path: string, request: DoorRequest): HttpReply | Promise<HttpReply> | undefined {
+  reply(path: string, request: HttpRequest): HttpReply | Promise<HttpReply> | undefined {
     const answer = path.startsWith(pathPrefix)
       ? this.#answers.get(path.slice(pathPrefix.length))
       : undefined;
@@ -104,7 +104,7 @@ export class DashboardData {
     return request.method === "POST" ? this.#answer(answer, request) : methodNotAllowed("POST");
   }
 
-  async #answer(answer: Answer, request: DoorRequest): Promise<HttpReply> {
+  async #answer(answer: Answer, request: HttpRequest): Promise<HttpReply> {
     try {
       const token = request.header("authorization");
       const caller = await this.#options.callerOf({

@@ -4,7 +4,7 @@
 
 import { compareBytes, prefixEnd, successor } from "../../base/index.ts";
 import { KeyValue } from "../../wire/index.ts";
-import type { FolderRow, KeyLevel, KeyRow } from "./answers.ts";
+import type { FolderRow, KeyLevel, KeyRow } from "./replies.ts";
 import type { KeysRead } from "./keys-read.ts";
 import { type PageRequest, toBase64 } from "./request.ts";
 

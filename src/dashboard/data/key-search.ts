@@ -3,7 +3,7 @@
 
 import { fromUtf8, successor } from "../../base/index.ts";
 import { KeyValue, Reader } from "../../wire/index.ts";
-import type { FoundKeys } from "./answers.ts";
+import type { FoundKeys } from "./replies.ts";
 import { keyRow } from "./key-level.ts";
 import type { KeysRead } from "./keys-read.ts";
 import { type PageRequest, toBase64 } from "./request.ts";

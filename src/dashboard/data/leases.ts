@@ -12,7 +12,7 @@ import {
   toLeaseId,
 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
-import type { LeaseRow, Leases, QueueRow } from "./answers.ts";
+import type { LeaseRow, Leases, QueueRow } from "./replies.ts";
 import { KeysRead } from "./keys-read.ts";
 import { type Queue, queueFinder, readQueues } from "./queues.ts";
 import { toBase64 } from "./request.ts";

@@ -3,7 +3,7 @@
 
 import { bucketsBetween, type MetricsText, quantile } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
-import type { Hour } from "./answers.ts";
+import type { Hour } from "./replies.ts";
 import type { MetricsReader } from "./metrics-reader.ts";
 
 const everyMs = 5_000;

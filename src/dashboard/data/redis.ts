@@ -1,7 +1,7 @@
 // The dashboard's endpoints for Redis keys and values.
 
 import type { Caller } from "../../base/index.ts";
-import type { RedisKeys, RedisValue } from "./answers.ts";
+import type { RedisKeys, RedisValue } from "./replies.ts";
 import { type PageRequest, toBase64 } from "./request.ts";
 
 interface Described {

@@ -3,7 +3,7 @@
 
 import { type Buckets, idToHex, system } from "../../base/index.ts";
 import type { Alarm, Member, NodeHandle } from "../../node/handle.ts";
-import type { Happening } from "./answers.ts";
+import type { ClusterEvent } from "./replies.ts";
 import type { MetricsReader } from "./metrics-reader.ts";
 
 interface ClusterState {
@@ -19,7 +19,7 @@ interface ClusterState {
 const linksMetric = "etcd_network_active_peers";
 const walSyncMetric = "etcd_disk_wal_fsync_duration_seconds";
 const everyMs = 1_000;
-const happeningsMax = 500;
+const eventsMax = 500;
 /** A write to the log that takes longer delays everybody. */
 const slowWriteSeconds = 0.5;
 /** The warning about a slow disk is repeated at this interval. */
@@ -28,7 +28,7 @@ const slowEveryMs = 60_000;
 export class Timeline {
   readonly #handle: NodeHandle;
   readonly #metrics: MetricsReader;
-  readonly #happenings: Happening[] = [];
+  readonly #events: ClusterEvent[] = [];
   readonly #timer: NodeJS.Timeout;
   #previous: ClusterState | undefined;
   #slowWrites = 0;
@@ -42,8 +42,8 @@ export class Timeline {
   }
 
   /** The newest first. */
-  get happenings(): readonly Happening[] {
-    return this.#happenings.toReversed();
+  get events(): readonly ClusterEvent[] {
+    return this.#events.toReversed();
   }
 
   close(): void {
@@ -140,10 +140,10 @@ export class Timeline {
     }
   }
 
-  #add(severity: Happening["severity"], text: string): void {
-    this.#happenings.push({ atMs: Date.now(), severity, text });
-    if (this.#happenings.length > happeningsMax) {
-      this.#happenings.shift();
+  #add(severity: ClusterEvent["severity"], text: string): void {
+    this.#events.push({ atMs: Date.now(), severity, text });
+    if (this.#events.length > eventsMax) {
+      this.#events.shift();
     }
   }
 }

@@ -8,7 +8,7 @@
 
 import { isIP } from "node:net";
 import type { HttpReply } from "../http2/contract.ts";
-import { type DoorRequest, errorReply } from "./reply.ts";
+import { type HttpRequest, errorReply } from "./reply.ts";
 
 export interface AccessLists {
   /** Origins whose pages may call; `*` for all. */
@@ -38,7 +38,7 @@ export class AccessRules {
   }
 
   /** The error reply for a Host that is not allowed. */
-  hostRefusal(request: DoorRequest): HttpReply | undefined {
+  hostRefusal(request: HttpRequest): HttpReply | undefined {
     const host = hostOf(request.authority);
     if (request.peer.isEncrypted === true || this.#hosts.has("*") || this.#hosts.has(host)) {
       return undefined;
@@ -47,7 +47,7 @@ export class AccessRules {
   }
 
   /** The error reply for an Origin that is not allowed. */
-  pageRefusal(request: DoorRequest): HttpReply | undefined {
+  pageRefusal(request: HttpRequest): HttpReply | undefined {
     const origin = request.header("origin") ?? this.#doubtfulOrigin(request);
     const isAllowed =
       origin === undefined ||
@@ -63,7 +63,7 @@ export class AccessRules {
    * A browser names no origin when a page reads from its own. It sends Sec-Fetch-Site only to https
    * and loopback addresses, so never under a rebound name, and a page cannot set that header.
    */
-  #doubtfulOrigin(request: DoorRequest): string | undefined {
+  #doubtfulOrigin(request: HttpRequest): string | undefined {
     const isSafe =
       request.peer.isEncrypted === true || request.header("sec-fetch-site") !== undefined;
     return isBrowser(request.header("user-agent")) && !isSafe
@@ -72,7 +72,7 @@ export class AccessRules {
   }
 
   /** Whether the page came from this server, as the dashboard does, maybe through a proxy. */
-  #isOwnPage(origin: string, request: DoorRequest): boolean {
+  #isOwnPage(origin: string, request: HttpRequest): boolean {
     const { authority, peer } = request;
     if (request.header("sec-fetch-site") === "same-origin") {
       return true;
@@ -87,7 +87,7 @@ export class AccessRules {
   }
 
   /** The CORS headers for an allowed origin; none for any other. */
-  corsHeaders(request: DoorRequest): Headers {
+  corsHeaders(request: HttpRequest): Headers {
     const origin = this.#origins.has("*") ? "*" : request.header("origin");
     if (origin === undefined || !this.#origins.has(origin)) {
       return [];

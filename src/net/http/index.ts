@@ -7,5 +7,5 @@
 export { type AccessLists, AccessRules, isBrowser } from "./access.ts";
 export { Http1Door } from "./http1-door.ts";
 export * from "./reply.ts";
-export { createHttpServer, type DoorHandlers } from "./server.ts";
+export { createHttpServer, type HttpHandlers } from "./server.ts";
 export { acceptWebSocket, closeCode, type WebSocket } from "./websocket.ts";

@@ -4,11 +4,9 @@
 import { utf8 } from "../../base/index.ts";
 import type { HttpAnswer, HttpReply, HttpRequest, HttpSink } from "../http2/contract.ts";
 
-export type HttpHandler = (request: DoorRequest) => HttpReply | Promise<HttpReply>;
+export type HttpHandler = (request: HttpRequest) => HttpReply | Promise<HttpReply>;
 
-export type DoorRequest = HttpRequest;
-export type DoorReply = HttpAnswer;
-export type StreamSink = HttpSink;
+export type { HttpAnswer, HttpRequest, HttpSink };
 
 const plainText = "text/plain; charset=utf-8";
 

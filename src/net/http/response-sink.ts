@@ -8,12 +8,12 @@ import { totalLength } from "../../base/index.ts";
 import type { HttpReply, HttpText } from "../http2/contract.ts";
 import type { HttpConnections } from "./connections.ts";
 import type { PiecewiseWriter } from "./piecewise-writer.ts";
-import { flatHeaders, type StreamSink } from "./reply.ts";
+import { flatHeaders, type HttpSink } from "./reply.ts";
 
 const chunkEnd = Buffer.from("\r\n");
 const lastChunk = Buffer.from("0\r\n\r\n");
 
-export class ResponseSink implements StreamSink {
+export class ResponseSink implements HttpSink {
   readonly #connections: HttpConnections;
   readonly #response: ServerResponse;
   readonly #writer: PiecewiseWriter;

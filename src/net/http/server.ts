@@ -10,7 +10,7 @@ import type { HttpReply } from "../http2/contract.ts";
 import { ReceiveBudget } from "../listener/index.ts";
 import { type ConnectionBounds, HttpConnections } from "./connections.ts";
 import type { PiecewiseWriter, SendPiece } from "./piecewise-writer.ts";
-import { type DoorReply, type DoorRequest, errorReply } from "./reply.ts";
+import { type HttpAnswer, type HttpRequest, errorReply } from "./reply.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseSink } from "./response-sink.ts";
 
@@ -32,17 +32,17 @@ export interface Upgrade {
   readonly writerOf: (send: SendPiece) => PiecewiseWriter;
 }
 
-export interface DoorHandlers {
-  readonly handle: (request: DoorRequest) => DoorReply | Promise<DoorReply>;
+export interface HttpHandlers {
+  readonly handle: (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
   /** Upgrades the connection to a WebSocket, or returns an error reply. */
   readonly openWebSocket?: (
-    request: DoorRequest,
+    request: HttpRequest,
     upgrade: Upgrade,
   ) => Promise<HttpReply | undefined>;
 }
 
 export function createHttpServer(
-  { handle, openWebSocket }: DoorHandlers,
+  { handle, openWebSocket }: HttpHandlers,
   bodyBytesMax: number,
   logger: Logger,
   bounds: ConnectionBounds,
@@ -166,7 +166,7 @@ function lastResponse(request: IncomingMessage, socket: Duplex): ServerResponse 
 
 async function serve(
   connections: HttpConnections,
-  handler: DoorHandlers["handle"],
+  handler: HttpHandlers["handle"],
   turn: Promise<void> | undefined,
   body: Buffer | undefined,
   response: ServerResponse,
@@ -195,7 +195,7 @@ function toHttpRequest(
   request: IncomingMessage,
   body: Buffer,
   response: ServerResponse,
-): DoorRequest {
+): HttpRequest {
   const { headers, socket } = request;
   return {
     method: request.method ?? "",

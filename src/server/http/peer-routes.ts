@@ -9,7 +9,9 @@ import type { HttpVersions } from "./versions.ts";
 
 const timeoutMs = 5_000;
 
-/** A server that never listens itself: the peer port gives it connections once `handle` is there. */
+/**
+ * A server that never listens itself: the peer port gives it connections once `handle` is there.
+ */
 export function createPeerHttpServer(handle: () => NodeHandle, versions: HttpVersions): Server {
   const limits = { headersTimeout: timeoutMs, requestTimeout: timeoutMs };
   const server = createServer(limits, (request, response) => {

@@ -22,16 +22,15 @@ import {
   type AccessLists,
   AccessRules,
   createHttpServer,
-  type DoorHandlers,
-  type DoorReply,
-  type DoorRequest,
+  type HttpHandlers,
+  type HttpAnswer,
   errorReply,
   type HttpHandler,
   notFound,
   onlyGet,
   pathOf,
   reply,
-  type StreamSink,
+  type HttpSink,
 } from "../../net/http/index.ts";
 import { DashboardData, type DashboardOptions, dashboardReply } from "../../dashboard/index.ts";
 import { Gateway, type GatewayOptions, serveWebSocket } from "../../protocols/etcd/index.ts";
@@ -64,7 +63,7 @@ export interface HttpOptions {
 /** One way in: the same paths over HTTP/2 and HTTP/1.1. */
 export interface HttpEntrance {
   /** For GrpcServerOptions.onHttpRequest: what comes over HTTP/2 without being gRPC. */
-  readonly handle: (request: HttpRequest) => Promise<DoorReply>;
+  readonly handle: (request: HttpRequest) => Promise<HttpAnswer>;
   /** For an Http1Door: what comes over HTTP/1.1. */
   readonly server: Server;
 }
@@ -104,7 +103,7 @@ export function createHttpDoor(options: HttpOptions): HttpDoor {
   const access = new AccessRules(
     options.access ?? { corsOrigins: [], hostNames: ["*"], ownUrls: [] },
   );
-  const monitor = (request: DoorRequest): DoorReply | Promise<DoorReply> =>
+  const monitor = (request: HttpRequest): HttpAnswer | Promise<HttpAnswer> =>
     access.pageRefusal(request) ?? monitoring.get(pathOf(request))?.(request) ?? notFound();
   return {
     ...entrance(clientHandlers(routes, access, options, dashboard), options),
@@ -114,7 +113,7 @@ export function createHttpDoor(options: HttpOptions): HttpDoor {
 }
 
 function entrance(
-  handlers: DoorHandlers,
+  handlers: HttpHandlers,
   { bodyBytesMax, logger, buffered = new BufferedTotal(), requestWaits, limits }: HttpOptions,
 ): HttpEntrance {
   return {
@@ -136,7 +135,7 @@ function clientHandlers(
   access: AccessRules,
   options: HttpOptions,
   dashboard: DashboardData | undefined,
-): DoorHandlers {
+): HttpHandlers {
   const gateway = options.gateway && new Gateway(options.gateway, options.logger);
   return {
     handle: async (request) => {
@@ -180,14 +179,14 @@ function clientHandlers(
   };
 }
 
-function withHeaders(added: HttpReply["headers"], answer: DoorReply): DoorReply {
+function withHeaders(added: HttpReply["headers"], answer: HttpAnswer): HttpAnswer {
   if (!("stream" in answer)) {
     return { ...answer, headers: [...added, ...answer.headers] };
   }
   return { stream: (sink) => answer.stream(sinkWithHeaders(added, sink)) };
 }
 
-function sinkWithHeaders(added: HttpReply["headers"], sink: StreamSink): StreamSink {
+function sinkWithHeaders(added: HttpReply["headers"], sink: HttpSink): HttpSink {
   return {
     start: (status, headers) => sink.start(status, [...added, ...headers]),
     write: (text) => sink.write(text),

@@ -4,8 +4,8 @@
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { acceptWebSocket } from "../../../src/net/http/websocket.ts";
-import type { StreamSink } from "../../../src/net/http/reply.ts";
-import { createHttpServer, type DoorHandlers } from "../../../src/net/http/server.ts";
+import type { HttpSink } from "../../../src/net/http/reply.ts";
+import { createHttpServer, type HttpHandlers } from "../../../src/net/http/server.ts";
 import { BufferedTotal, type UnreadLimits } from "../../../src/net/listener/index.ts";
 import { until } from "../http2/harness.ts";
 import { RememberedLog } from "../../tls/settings.ts";
@@ -23,13 +23,13 @@ interface Target extends AsyncDisposable {
   ask(...paths: readonly string[]): Socket;
 }
 
-function stream(sink: StreamSink): void {
+function stream(sink: HttpSink): void {
   sink.start(200, []);
   sink.write("x".repeat(large.length));
   sink.end();
 }
 
-const openWebSocket: NonNullable<DoorHandlers["openWebSocket"]> = async (_request, upgrade) => {
+const openWebSocket: NonNullable<HttpHandlers["openWebSocket"]> = async (_request, upgrade) => {
   await acceptWebSocket(upgrade, 1_000, (websocket) => {
     websocket.send("x".repeat(large.length));
     websocket.close();

@@ -1,20 +1,20 @@
 // The view of users and roles: all of them for root, and one's own for others.
 
-import type { Users } from "../../data/answers.ts";
+import type { Users } from "../../data/replies.ts";
 import { toBase64 } from "../bytes.ts";
 import { element, found, show } from "../dom.ts";
 import type { Gateway } from "../gateway.ts";
-import type { Rights, Span } from "../rights.ts";
+import type { UserPermissions, Span } from "../permissions.ts";
 import type { View } from "../views.ts";
 import { keysText, openEnd } from "./keys-text.ts";
 
 export class UsersView implements View {
   readonly #gateway: Gateway;
-  readonly #rights: Rights;
+  readonly #permissions: UserPermissions;
 
-  constructor(gateway: Gateway, rights: Rights) {
+  constructor(gateway: Gateway, permissions: UserPermissions) {
     this.#gateway = gateway;
-    this.#rights = rights;
+    this.#permissions = permissions;
   }
 
   async start(): Promise<void> {
@@ -23,7 +23,7 @@ export class UsersView implements View {
 
   async refresh(): Promise<void> {
     const { users, roles } = await this.#gateway.ask<Users>("users");
-    show(found("own-rights"), ...this.#ownRights());
+    show(found("own-permissions"), ...this.#ownPermissions());
     show(
       found("users-list"),
       ...users.map((user) =>
@@ -52,8 +52,8 @@ export class UsersView implements View {
     );
   }
 
-  #ownRights(): Node[] {
-    const { isOn, user, read, write } = this.#rights;
+  #ownPermissions(): Node[] {
+    const { isOn, user, read, write } = this.#permissions;
     if (!isOn) {
       const hint = "Everybody who reaches this member may read and change everything.";
       return [

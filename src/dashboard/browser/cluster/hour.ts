@@ -1,6 +1,6 @@
 // The time series of this member's last hour, from the samples that it records.
 
-import type { Hour as HourReply } from "../../data/answers.ts";
+import type { Hour as HourReply } from "../../data/replies.ts";
 import { millisecondsText, percentText, rateText, sizeText } from "../format.ts";
 import type { Gateway } from "../gateway.ts";
 

@@ -1,16 +1,16 @@
 // Renders the cluster events that the serving member has recorded.
 
-import type { Happening } from "../../data/answers.ts";
+import type { ClusterEvent } from "../../data/replies.ts";
 import { element, found, show } from "../dom.ts";
 import { dayText } from "../format.ts";
 import type { Gateway } from "../gateway.ts";
 
 export async function refreshTimeline(gateway: Gateway): Promise<void> {
-  const { happenings } = await gateway.ask<{ happenings: readonly Happening[] }>("timeline");
-  show(found("timeline"), ...happenings.map(happeningRow));
+  const { events } = await gateway.ask<{ events: readonly ClusterEvent[] }>("timeline");
+  show(found("timeline"), ...events.map(eventRow));
 }
 
-function happeningRow({ atMs, severity, text }: Happening): HTMLElement {
+function eventRow({ atMs, severity, text }: ClusterEvent): HTMLElement {
   return element(
     "li",
     {},

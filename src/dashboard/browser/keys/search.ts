@@ -1,7 +1,7 @@
 // Finds keys by a substring: first prefix matches, which are cheap, then all other matches, for
 // which the member scans the keys page by page.
 
-import type { FoundKeys, KeyLevel, KeyRow } from "../../data/answers.ts";
+import type { FoundKeys, KeyLevel, KeyRow } from "../../data/replies.ts";
 import { fromBase64, keyText, toBase64 } from "../bytes.ts";
 import { failureText, type Gateway } from "../gateway.ts";
 import { clockText, countText } from "../format.ts";

@@ -1,7 +1,7 @@
 // The expanded part of the key tree. Each folder is loaded on demand and in pages, so the size of
 // the store does not matter.
 
-import type { KeyLevel, KeyRow } from "../../data/answers.ts";
+import type { KeyLevel, KeyRow } from "../../data/replies.ts";
 import { fromBase64, keyText, toBase64 } from "../bytes.ts";
 import { failureText, type Gateway } from "../gateway.ts";
 

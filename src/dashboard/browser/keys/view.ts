@@ -3,7 +3,7 @@
 import { fromBase64, textOf } from "../bytes.ts";
 import { found } from "../dom.ts";
 import type { Gateway } from "../gateway.ts";
-import type { Rights } from "../rights.ts";
+import type { UserPermissions } from "../permissions.ts";
 import type { View } from "../views.ts";
 import { creationForm } from "./creation.ts";
 import { KeyDetail } from "./detail.ts";
@@ -20,7 +20,7 @@ const otherDelimiter = ":";
 
 export class KeysView implements View {
   readonly #gateway: Gateway;
-  readonly #rights: Rights;
+  readonly #permissions: UserPermissions;
   readonly #section = found("keys");
   readonly #searchField = found("search") as HTMLInputElement;
   readonly #delimiterField = found("delimiter") as HTMLInputElement;
@@ -35,9 +35,9 @@ export class KeysView implements View {
   #revision = "";
   #isBegun = false;
 
-  constructor(gateway: Gateway, rights: Rights) {
+  constructor(gateway: Gateway, permissions: UserPermissions) {
     this.#gateway = gateway;
-    this.#rights = rights;
+    this.#permissions = permissions;
     this.#delimiterField.value = localStorage.getItem(delimiterName) ?? delimiterDefault;
     this.#tree = new KeyTree(gateway, this.#delimiterField.value);
     this.#treeView = new TreeView(found("tree"), (line) => void this.#choose(line));
@@ -60,7 +60,7 @@ export class KeysView implements View {
   }
 
   async start(): Promise<void> {
-    found("new-key").hidden = this.#rights.write.length === 0;
+    found("new-key").hidden = this.#permissions.write.length === 0;
     this.#follow(history.state);
     if (this.#isBegun) {
       // Folders stay expanded while another view is shown.
@@ -154,7 +154,7 @@ export class KeysView implements View {
     if (key !== undefined) {
       this.#detail = new KeyDetail(key, {
         gateway: this.#gateway,
-        canChange: this.#rights.mayChange(fromBase64(key)),
+        canChange: this.#permissions.mayChange(fromBase64(key)),
         onChanged: () => void this.#reload(),
       });
       this.#panel.append(this.#detail.element);

@@ -4,7 +4,7 @@ import { fromBase64, keyText, previewText } from "../bytes.ts";
 import { element, found, show } from "../dom.ts";
 import { clockText, countText } from "../format.ts";
 import { failureText, type Gateway } from "../gateway.ts";
-import type { Rights } from "../rights.ts";
+import type { UserPermissions } from "../permissions.ts";
 import type { View } from "../views.ts";
 import { type Change, follow } from "./feed.ts";
 
@@ -15,7 +15,7 @@ const showEveryMs = 200;
 
 export class ChangesView implements View {
   readonly #gateway: Gateway;
-  readonly #rights: Rights;
+  readonly #permissions: UserPermissions;
   readonly #prefix = found("changes-prefix") as HTMLInputElement;
   readonly #list = found("changes-list");
   readonly #pauseButton = found("changes-pause");
@@ -30,9 +30,9 @@ export class ChangesView implements View {
   #hasUnshown = false;
 
   /** `onOpen` shows a key, in base64. */
-  constructor(gateway: Gateway, rights: Rights, onOpen: (key: string) => void) {
+  constructor(gateway: Gateway, permissions: UserPermissions, onOpen: (key: string) => void) {
     this.#gateway = gateway;
-    this.#rights = rights;
+    this.#permissions = permissions;
     this.#prefix.addEventListener("input", () => {
       clearTimeout(this.#typing);
       this.#typing = setTimeout(() => {
@@ -80,7 +80,7 @@ export class ChangesView implements View {
     this.#feed = new AbortController();
     this.#missed = undefined;
     this.#show();
-    const spans = this.#rights.readableBelow(new TextEncoder().encode(this.#prefix.value));
+    const spans = this.#permissions.readableBelow(new TextEncoder().encode(this.#prefix.value));
     if (spans.length === 0) {
       this.#showStatus("This user may not read keys that begin so.");
       return;

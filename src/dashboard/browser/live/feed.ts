@@ -3,7 +3,7 @@
 
 import { shownPart, toBase64 } from "../bytes.ts";
 import { type Gateway, GatewayError } from "../gateway.ts";
-import type { Span } from "../rights.ts";
+import type { Span } from "../permissions.ts";
 
 export interface Change {
   readonly kind: "created" | "changed" | "deleted";

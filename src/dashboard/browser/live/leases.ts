@@ -1,6 +1,6 @@
 // The view of locks, elections, services and all other leases.
 
-import type { LeaseRow, Leases, QueueRow } from "../../data/answers.ts";
+import type { LeaseRow, Leases, QueueRow } from "../../data/replies.ts";
 import { fromBase64, keyText, previewText } from "../bytes.ts";
 import { element, found, show } from "../dom.ts";
 import { compareNames, countOf, countText, durationText, hexId } from "../format.ts";

@@ -1,6 +1,6 @@
 // Recognises service instances among the keys with a lease.
 
-import type { LeaseRow } from "../../data/answers.ts";
+import type { LeaseRow } from "../../data/replies.ts";
 import { fromBase64, keyText, textOf } from "../bytes.ts";
 import { compareNames } from "../format.ts";
 

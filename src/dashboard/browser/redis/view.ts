@@ -1,6 +1,6 @@
 // The read-only Redis view: keys with their types, and the selected key's value.
 
-import type { RedisKeyRow, RedisKeys, RedisValue } from "../../data/answers.ts";
+import type { RedisKeyRow, RedisKeys, RedisValue } from "../../data/replies.ts";
 import { fromBase64, keyText, textOf } from "../bytes.ts";
 import { element, fact, found, show } from "../dom.ts";
 import { clockText, compareNames, countOf, countText, durationText, sizeText } from "../format.ts";

@@ -15,7 +15,7 @@ import { JsonReply } from "./json-reply.ts";
 import { jsonToMessage } from "./json-request.ts";
 import { JsonError, JsonReader } from "./json-text.ts";
 import type { ReplyQueue } from "./reply-queue.ts";
-import type { DoorRequest, StreamSink } from "../../../net/http/index.ts";
+import type { HttpRequest, HttpSink } from "../../../net/http/index.ts";
 
 /** An error in the gateway's format. */
 export interface Failure {
@@ -61,7 +61,7 @@ const timeoutUnitsMs: Readonly<Record<string, number>> = {
 };
 
 /** The client's Grpc-Timeout in milliseconds; undefined for none. Throws JsonError. */
-export function timeoutOf(request: DoorRequest): number | undefined {
+export function timeoutOf(request: HttpRequest): number | undefined {
   const header = request.header("grpc-timeout") ?? "";
   if (header === "") {
     return undefined;
@@ -126,7 +126,7 @@ type Repeat = readonly [handle: UnaryHandler, request: Uint8Array];
 export class GatewayCall implements CallContext {
   readonly path: string;
   readonly deadlineMs: number | undefined;
-  readonly #request: DoorRequest;
+  readonly #request: HttpRequest;
   readonly #startedMs = performance.now();
   readonly #cancelCallbacks: (() => void)[] = [];
   #timer: NodeJS.Timeout | undefined;
@@ -134,7 +134,7 @@ export class GatewayCall implements CallContext {
   #isExpired = false;
   #repeat: Repeat | undefined;
 
-  constructor(path: string, request: DoorRequest, timeoutMs?: number) {
+  constructor(path: string, request: HttpRequest, timeoutMs?: number) {
     this.path = path;
     this.#request = request;
     request.onClosed?.(() => this.cancel());
@@ -223,7 +223,7 @@ export class GatewayStream implements StreamCall {
   readonly #handle: StreamHandler;
   readonly #descriptor: MethodDescriptor;
   readonly #source: RequestSource;
-  readonly #sink: StreamSink;
+  readonly #sink: HttpSink;
   readonly #replies: ReplyQueue;
   readonly #onEnd: (status: GrpcStatus) => void;
   #started = false;
@@ -236,7 +236,7 @@ export class GatewayStream implements StreamCall {
     call: GatewayCall,
     handle: StreamHandler,
     descriptor: MethodDescriptor,
-    [source, sink, replies]: readonly [RequestSource, StreamSink, ReplyQueue],
+    [source, sink, replies]: readonly [RequestSource, HttpSink, ReplyQueue],
     onEnd: (status: GrpcStatus) => void,
   ) {
     this.#call = call;

@@ -11,8 +11,8 @@ import { failureOf, GatewayCall, messageFrom, messagesFrom } from "./gateway-cal
 import type { Gateway, GatewayTarget } from "./gateway.ts";
 import {
   closeCode,
-  type DoorRequest,
-  type StreamSink,
+  type HttpRequest,
+  type HttpSink,
   type WebSocket,
 } from "../../../net/http/index.ts";
 
@@ -20,7 +20,7 @@ import {
 export function serveWebSocket(
   gateway: Gateway,
   target: GatewayTarget,
-  request: DoorRequest,
+  request: HttpRequest,
   websocket: WebSocket,
   onUnexpected: (error: unknown) => void,
 ): void {
@@ -91,7 +91,7 @@ function streamOn(
   return async (text) => feed.add(messagesFrom(text, descriptor));
 }
 
-function sinkOf(websocket: WebSocket): StreamSink {
+function sinkOf(websocket: WebSocket): HttpSink {
   return {
     start: () => undefined,
     write: (text) => websocket.send(withoutLineBreak(text)),

@@ -40,7 +40,7 @@ import { JsonError } from "./json-text.ts";
 import { type Delivery, type ReplyEncoding, ReplyQueue } from "./reply-queue.ts";
 import { RequestFeed } from "./request-feed.ts";
 import { type ReplyMemory, UnaryReplies } from "./unary-replies.ts";
-import type { DoorReply, DoorRequest, StreamSink } from "../../../net/http/index.ts";
+import type { HttpAnswer, HttpRequest, HttpSink } from "../../../net/http/index.ts";
 
 export interface GatewayOptions extends ReplyMemory {
   /** The services of the API. */
@@ -77,7 +77,7 @@ export class Gateway {
   }
 
   /** Answers a path below /v3/, or undefined for any other. */
-  handle(path: string, request: DoorRequest): DoorReply | Promise<DoorReply> | undefined {
+  handle(path: string, request: HttpRequest): HttpAnswer | Promise<HttpAnswer> | undefined {
     if (!prefixes.some((prefix) => path.startsWith(prefix))) {
       return undefined;
     }
@@ -112,7 +112,7 @@ export class Gateway {
     { response }: MethodDescriptor,
     message: Uint8Array,
     delivery: Delivery = "pieces",
-  ): Promise<DoorReply> {
+  ): Promise<HttpAnswer> {
     try {
       const reply = await beforeDeadline(call, () =>
         this.#unary.get(call, response, handle, message),
@@ -141,7 +141,7 @@ export class Gateway {
     call: GatewayCall,
     handle: StreamHandler,
     descriptor: MethodDescriptor,
-    sink: StreamSink,
+    sink: HttpSink,
     socket?: RequestSource,
   ): RequestFeed {
     const replies = new ReplyQueue(sink, this.#encoding, "messages");
@@ -158,7 +158,7 @@ export class Gateway {
     this.#options.onCallEnd(call.path, status, call.elapsedMs);
   }
 
-  #call(target: GatewayTarget, request: DoorRequest): DoorReply | Promise<DoorReply> {
+  #call(target: GatewayTarget, request: HttpRequest): HttpAnswer | Promise<HttpAnswer> {
     const { path, handler, descriptor } = target;
     const newCall = (): GatewayCall => new GatewayCall(path, request, timeoutOf(request));
     try {
@@ -179,7 +179,7 @@ export class Gateway {
 }
 
 /** Throws JsonError. */
-function textOf({ body }: DoorRequest): string {
+function textOf({ body }: HttpRequest): string {
   try {
     return utf8Text.decode(body);
   } catch {

@@ -2,7 +2,7 @@
 // share.
 
 import { Fifo, type TimeSlices } from "../../../base/index.ts";
-import type { StreamSink } from "../../../net/http/index.ts";
+import type { HttpSink } from "../../../net/http/index.ts";
 import type { JsonReply } from "./json-reply.ts";
 
 /** Beyond this a stream gets backpressure. */
@@ -20,7 +20,7 @@ export interface ReplyEncoding {
 export type Delivery = "messages" | "pieces";
 
 export class ReplyQueue {
-  readonly #sink: StreamSink;
+  readonly #sink: HttpSink;
   readonly #encoding: ReplyEncoding;
   readonly #delivery: Delivery;
   readonly #replies = new Fifo<JsonReply>();
@@ -32,7 +32,7 @@ export class ReplyQueue {
   #onDrain: (() => void) | undefined;
   #onEmpty: (() => void) | undefined;
 
-  constructor(sink: StreamSink, encoding: ReplyEncoding, delivery: Delivery) {
+  constructor(sink: HttpSink, encoding: ReplyEncoding, delivery: Delivery) {
     this.#sink = sink;
     this.#encoding = encoding;
     this.#delivery = delivery;

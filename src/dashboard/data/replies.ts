@@ -77,7 +77,7 @@ export interface Hour {
   readonly samples: readonly (readonly (number | null)[])[];
 }
 
-export interface Happening {
+export interface ClusterEvent {
   /** Milliseconds since 1970. */
   readonly atMs: number;
   readonly severity: "good" | "notice" | "warning" | "critical";
@@ -91,7 +91,7 @@ export interface SpanRow {
 }
 
 /** The user's permissions. */
-export interface RightsRow {
+export interface PermissionsRow {
   /** Whether users must sign in. */
   readonly isOn: boolean;
   /** Empty while authentication is off. */

@@ -1,7 +1,7 @@
 // The user's read and write permissions, which limit what the page requests and offers.
 
 import { compareBytes, prefixEnd } from "../../base/bytes.ts";
-import type { RightsRow, SpanRow } from "../data/answers.ts";
+import type { PermissionsRow, SpanRow } from "../data/replies.ts";
 import { fromBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
 
@@ -11,7 +11,7 @@ export interface Span {
   readonly end: Uint8Array | undefined;
 }
 
-export class Rights {
+export class UserPermissions {
   /** Whether users must sign in. */
   isOn = false;
   user = "";
@@ -26,7 +26,7 @@ export class Rights {
 
   /** Resolves with whether they have changed. */
   async load(): Promise<boolean> {
-    const row = await this.#gateway.ask<RightsRow>("rights");
+    const row = await this.#gateway.ask<PermissionsRow>("permissions");
     const { isOn, user, read, write } = row;
     const before = this.#loaded;
     this.#loaded = JSON.stringify(row);
