@@ -3,7 +3,7 @@
 import { type Clock, nobody, type Rng } from "../base/index.ts";
 import type { DashboardOptions } from "../dashboard/index.ts";
 import type { NodeHandle } from "../node/index.ts";
-import { createExecutor, Inspection } from "../protocols/redis/index.ts";
+import { createExecutor, Inspection, scriptRuntime } from "../protocols/redis/index.ts";
 import type { Requests } from "../admission/index.ts";
 import type { ServerConfig } from "./config.ts";
 
@@ -21,7 +21,7 @@ export function dashboardOptions(
   return {
     handle,
     isReadOnly: dashboard === "read-only",
-    redis: new Inspection(createExecutor(handle, rng, clock).commands),
+    redis: new Inspection(createExecutor(handle, rng, clock, scriptRuntime).commands),
     signOut: (caller, token) => requests.callers.signOut(caller, token),
     callerOf: async (client) => {
       requests.rates?.check(client, clock.monotonicMs());

@@ -9,7 +9,7 @@ import {
   type FrontEnd,
   deferredFrontEnd,
 } from "../net/listener/index.ts";
-import { createExecutor, RedisDoor } from "../protocols/redis/index.ts";
+import { createExecutor, RedisDoor, scriptRuntime } from "../protocols/redis/index.ts";
 import type { Requests } from "../admission/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
@@ -56,7 +56,10 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
     ? new RedisDoor({
         ...shared,
         admission: requests,
-        executor: createExecutor(node, rng, clock, { requestBytesMax: bytesMax, largeReplies }),
+        executor: createExecutor(node, rng, clock, scriptRuntime, {
+          requestBytesMax: bytesMax,
+          largeReplies,
+        }),
         writeBytesMax: config.operationSizeBytesMax,
         isStandalone: config.redisStandalone,
         listeners: redisListenersOf(config),

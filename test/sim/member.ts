@@ -2,30 +2,30 @@
 // go. A run starts by the steps of src/node/files/open-member.ts.
 
 import {
+  type ClusterId,
   CorruptionError,
+  type Logger,
+  type MemberId,
   QuorateError,
   release02Level,
   SeededRng,
   system,
 } from "../../src/base/index.ts";
-import type { ClusterId, Logger, MemberId } from "../../src/base/index.ts";
-import type { Operation } from "../../src/state/apply/index.ts";
-import type { Store } from "../../src/state/mvcc/contract.ts";
-import { QuorateNode, openState } from "../../src/node/index.ts";
-import type { NodeConfig, NodeStatus } from "../../src/node/index.ts";
+import { type NodeConfig, type NodeStatus, openState, QuorateNode } from "../../src/node/index.ts";
 import { memcachedTransaction } from "../../src/protocols/memcached/index.ts";
 import { redisTransactionWith } from "../../src/protocols/redis/commands/transaction.ts";
-import { Device } from "./devices/device.ts";
-import type { EffectPoint } from "./devices/device.ts";
+import { scriptRuntimeWith } from "../../src/protocols/redis/operation.ts";
+import type { Operation } from "../../src/state/apply/index.ts";
+import type { Store } from "../../src/state/mvcc/contract.ts";
+import { Device, type EffectPoint } from "./devices/device.ts";
 import type { VirtualDisk } from "./devices/disk.ts";
+import type { SimNetwork } from "./devices/network.ts";
+import type { Scheduler } from "./devices/scheduler.ts";
 import type { Marks } from "./marks.ts";
 import { SimMetrics } from "./metrics.ts";
-import type { SimNetwork } from "./devices/network.ts";
 import type { SimOptions } from "./options.ts";
-import { SimProcess } from "./process.ts";
-import type { ClockFault } from "./process.ts";
+import { type ClockFault, SimProcess } from "./process.ts";
 import { SimScriptEngine } from "./redis/script-engine.ts";
-import type { Scheduler } from "./devices/scheduler.ts";
 
 /** Short, so that tokens run out in a run. */
 const authTokenTtlMs = 5_000;
@@ -302,7 +302,7 @@ export class SimMember {
       },
     };
     const operations = [
-      redisTransactionWith(this.#scriptEngine as SimScriptEngine) as Operation,
+      redisTransactionWith(scriptRuntimeWith(this.#scriptEngine as SimScriptEngine)) as Operation,
       memcachedTransaction as Operation,
     ];
     const opened = await openState(disk.engine, { ...config, rng, operations });

@@ -6,32 +6,31 @@ import type { Clock, MetricsRegistry } from "../../base/index.ts";
 import type { ConnectionBound } from "../../net/listener/index.ts";
 import { AclLog } from "./acl/acl-log.ts";
 import { DenialRecorder } from "./admin/acl/denials.ts";
-import { Monitors } from "./session/monitors.ts";
 import type { Listener } from "./admin/cluster/client-routes.ts";
 import { Topology } from "./admin/cluster/cluster-view.ts";
 import { FailoverNews } from "./admin/cluster/failover-news.ts";
 import { MemberListeners } from "./admin/cluster/member-listeners.ts";
 import type { Context } from "./admin/command.ts";
-import { CommandTable } from "./admin/command-table.ts";
-import { sessionCommands } from "./admin/commands.ts";
+import { createCommandTable, waitingCommands } from "./admin/commands.ts";
 import { applySettings } from "./admin/config/apply-settings.ts";
 import { Settings, valueBytesMaxOf } from "./admin/config/settings.ts";
-import { Samples } from "./statistics/samples.ts";
 import type { Services } from "./admin/services.ts";
 import { BlockedClients } from "./blocking/blocked-clients.ts";
-import { commands as dataCommands } from "./commands/index.ts";
+import type { CommandSpec } from "./commands/spec.ts";
 import type { Executor } from "./executor/contract.ts";
 import { Exports } from "./export/exports.ts";
 import { Subscriptions } from "./pubsub/subscriptions.ts";
+import { Clients } from "./session/clients.ts";
+import { CommandRecorder } from "./session/command-recorder.ts";
+import { Monitors } from "./session/monitors.ts";
+import { Outage } from "./session/outage.ts";
+import { WatchRegistry } from "./session/watched-keys.ts";
 import { CommandMetrics } from "./statistics/command-metrics.ts";
 import { LatencyMonitor } from "./statistics/latency-monitor.ts";
+import { Samples } from "./statistics/samples.ts";
 import { SlowLog } from "./statistics/slow-log.ts";
 import { Statistics } from "./statistics/statistics.ts";
 import { Tracking } from "./tracking/tracking.ts";
-import { CommandRecorder } from "./session/command-recorder.ts";
-import { Clients } from "./session/clients.ts";
-import { Outage } from "./session/outage.ts";
-import { WatchRegistry } from "./session/watched-keys.ts";
 
 export interface RedisOptions {
   readonly executor: Executor;
@@ -51,7 +50,8 @@ export function createServices(options: RedisOptions): Context {
   const { admission, clock, connections, executor, registry } = options;
   const node = admission.handle;
   const settings = createSettings(options);
-  const clientState = createClientState(options, settings);
+  const commands = createCommandTable();
+  const clientState = createClientState(commands.specs, options, settings);
   const { clients, monitors } = clientState;
   const outage = new Outage(node, clock, (refusal) => clients.failWaiting(refusal));
   const listeners = new MemberListeners(options.listeners ?? [], node.peers, clock);
@@ -67,9 +67,9 @@ export function createServices(options: RedisOptions): Context {
     traffic: () => statistics,
     sizeBytes: () => node.dataQuota.sizeInUseBytes,
   });
-  const commands = new CommandTable(dataCommands.values(), sessionCommands);
+
   const [slowLog, latency, aclLog] = [new SlowLog(clock), new LatencyMonitor(), new AclLog()];
-  const metrics = new CommandMetrics(registry, admission.slow);
+  const metrics = new CommandMetrics(registry, admission.slow, waitingCommands);
   const denials = new DenialRecorder({ ...clientState, aclLog, clock, commands, node, statistics });
   const context: Context = {
     ...clientState,
@@ -85,6 +85,7 @@ export function createServices(options: RedisOptions): Context {
     settings,
     recorder: new CommandRecorder({
       clock,
+      specs: commands.specs,
       metrics,
       statistics,
       slowLog,
@@ -121,6 +122,7 @@ function createSettings({ admission, connections, writeBytesMax }: RedisOptions)
 
 /** The parts that keep something for each client. */
 function createClientState(
+  specs: ReadonlyMap<string, CommandSpec>,
   { admission, clock, executor }: RedisOptions,
   settings: Settings,
 ): Pick<Services, "blocked" | "clients" | "exports" | "monitors" | "subscriptions" | "tracking"> {
@@ -135,7 +137,7 @@ function createClientState(
     tracking: new Tracking(changes, node, clock, state.bytesMax / 8),
     blocked: new BlockedClients(executor, clock),
     exports: new Exports(node.dataReads, clock),
-    monitors: new Monitors(clock),
+    monitors: new Monitors(clock, specs),
   };
   const watches = new WatchRegistry(changes, state);
   const clients = new Clients(node.status().memberId, { ...parts, admission, pause, watches });

@@ -26,5 +26,5 @@ export type * from "./executor/contract.ts";
 export { RedisDoor } from "./front-end.ts";
 export { Inspection } from "./inspection.ts";
 export { createExecutor } from "./executor/executor.ts";
-export { redisTransaction } from "./executor/operation.ts";
+export { redisTransaction, scriptRuntime } from "./operation.ts";
 export { readLuaFile } from "./scripting/lua-code.ts";

@@ -2,9 +2,9 @@
 // would send, with the permissions of the dashboard's user.
 
 import { type Caller, fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
+import { waitingCommands } from "./admin/commands.ts";
 import type { CommandRunner, DataCommand } from "./executor/contract.ts";
 import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./resp/reply.ts";
-import { waitingCommands } from "./statistics/command-metrics.ts";
 
 export interface InspectedKey {
   readonly name: Uint8Array;

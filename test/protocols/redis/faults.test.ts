@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from "vitest";
 import { nobody, system, utf8 } from "../../../src/base/index.ts";
-import type { Command } from "../../../src/protocols/redis/commands/command.ts";
+import { type Command, defineCommand } from "../../../src/protocols/redis/commands/command.ts";
 import { commands, loggedCommands } from "../../../src/protocols/redis/commands/index.ts";
 import type { Message } from "../../../src/protocols/redis/executor/contract.ts";
 import { KeyEntry } from "../../../src/state/keyspace/key-entry.ts";
@@ -11,18 +11,18 @@ import type { SimMember } from "../../sim/member.ts";
 import { commandOf, RedisCluster } from "./support/redis-cluster.ts";
 
 /** Writes, tells of it, and fails by an error that nobody expected. */
-const faulty: Command = {
+const faulty = defineCommand("string", {
   name: "faulty",
   arity: 2,
-  group: "string",
+
   flags: ["write"],
-  keys: [1, 1, 1],
+
   execute: ({ database, notify }, [key]) => {
     database.setString(key as Uint8Array, key as Uint8Array);
     notify("$", "set", key as Uint8Array);
     return (undefined as unknown as { readonly reply: string }).reply;
   },
-};
+});
 const tables = [commands, loggedCommands] as Map<string, Command>[];
 
 afterEach(() => {

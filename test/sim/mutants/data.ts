@@ -74,7 +74,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "step-too-many",
     bug: "LTRIM in steps removes more than it should",
-    file: "src/protocols/redis/executor/removals-in-steps.ts",
+    file: "src/protocols/redis/commands/chunks.ts",
     find: "remove(Math.min(left, most))",
     replace: "remove(most)",
     flags: ["--redis"],

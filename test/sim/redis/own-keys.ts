@@ -3,13 +3,13 @@
 // After a write without an answer the client takes other keys, since it may still happen.
 
 import { type SeededRng, utf8 } from "../../../src/base/index.ts";
+import { isWrite } from "../../../src/protocols/redis/commands/command.ts";
 import { loggedCommands } from "../../../src/protocols/redis/commands/index.ts";
-import { isWrite } from "../../../src/protocols/redis/commands/rights.ts";
 import { ErrorReply, type Reply } from "../../../src/protocols/redis/resp/reply.ts";
-import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
 import { families, keyNames, readers, values } from "../../protocols/redis/compare/families.ts";
 import { type Draw, Template, templatesOf } from "../../protocols/redis/compare/templates.ts";
 import { drawLine } from "../../protocols/redis/replicas/workload.ts";
+import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
 import { textOf } from "../../protocols/redis/support/reply-text.ts";
 import type { Marks } from "../marks.ts";
 import { pick } from "../options.ts";

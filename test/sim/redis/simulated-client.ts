@@ -15,11 +15,10 @@ import { BlockedClients } from "../../../src/protocols/redis/blocking/blocked-cl
 import type { Wait } from "../../../src/protocols/redis/commands/command.ts";
 import { tooLarge } from "../../../src/protocols/redis/commands/limits.ts";
 import type { ScriptEngine } from "../../../src/protocols/redis/commands/scripts/script-engine.ts";
+import { retryInChunks, type Run } from "../../../src/protocols/redis/executor/chunked/calls.ts";
 import { LargeResults } from "../../../src/protocols/redis/executor/chunked/large-results.ts";
 import { LookupRecorder } from "../../../src/protocols/redis/executor/lookup-recorder.ts";
 import { StateReads } from "../../../src/protocols/redis/executor/state-reads.ts";
-import { retryInSteps } from "../../../src/protocols/redis/executor/refused-writes.ts";
-import { runWith } from "../../../src/protocols/redis/executor/step-size.ts";
 import {
   commands,
   createExecutor,
@@ -27,8 +26,8 @@ import {
   type Executor,
   type WatchedKey,
 } from "../../../src/protocols/redis/index.ts";
+import { scriptRuntimeWith } from "../../../src/protocols/redis/operation.ts";
 import { ErrorReply, type Reply } from "../../../src/protocols/redis/resp/reply.ts";
-import { luaEngine } from "../../../src/protocols/redis/scripting/engine.ts";
 import { plain } from "../../protocols/redis/support/command-world.ts";
 import { textOf } from "../../protocols/redis/support/reply-text.ts";
 import type { SimMember } from "../member.ts";
@@ -69,7 +68,7 @@ export class MemberDoors {
   at(process: SimProcess, node: QuorateNode, scripts: ScriptEngine | undefined): MemberDoor {
     let door = this.#doors.get(process);
     if (door === undefined) {
-      const data = createExecutor(node, this.#rng, process.clock, { scripts });
+      const data = createExecutor(node, this.#rng, process.clock, scriptRuntimeWith(scripts));
       // Then the few keys of these clients are read in steps, too.
       data.options.elementsAtOnceMax =
         this.#rng.below(2) === 0 ? 1 : data.options.elementsAtOnceMax;
@@ -82,7 +81,7 @@ export class MemberDoors {
         node,
         options: data.options,
         rng: this.#rng,
-        scripts: scripts ?? luaEngine,
+        scripts: scriptRuntimeWith(scripts),
         lookups: new LookupRecorder(node.keyUsage),
       });
       const results = new LargeResults(
@@ -162,13 +161,12 @@ export class SimulatedClient implements RedisClient {
   }
 
   async #inSteps({ data, results }: MemberDoor, command: DataCommand): Promise<Reply[]> {
-    const run = runWith(
-      async (name, args) => (await execute(data, [{ ...command, name, args }]))[0] as Reply,
-    );
+    const run: Run = async (name, args) =>
+      (await execute(data, [{ ...command, name, args }]))[0] as Reply;
     const runWhole = (): Promise<Reply> => run(command.name, command.args);
     const store = () => results.store(system, command, undefined, runWhole);
     const stepMax = 1 + this.rng.below(4);
-    const reply = await retryInSteps(run, command, stepMax, store);
+    const reply = await retryInChunks(run, command, stepMax, store);
     return [reply === tooLarge ? await runWhole() : reply];
   }
 

@@ -3,8 +3,10 @@
 
 import { hash } from "node:crypto";
 import { totalLength } from "../../../base/index.ts";
+import { hasAclSubcommands } from "../commands/acl.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
-import { allCategories, containers, isCategorized } from "../commands/categories.ts";
+import { missingCommands } from "../commands/missing-commands.ts";
+import { allCategories, type CommandSpec } from "../commands/spec.ts";
 import { ErrorReply } from "../resp/reply.ts";
 
 export interface Modifier {
@@ -50,17 +52,28 @@ export function modifierError(typed: string, cause: string): ErrorReply {
   return new ErrorReply(`ERR Error in ACL SETUSER modifier '${shown(typed)}': ${cause}`);
 }
 
+/** Commands and subcommands, by their full names. */
+type Specs = ReadonlyMap<string, CommandSpec>;
+
+function isKnown(fullName: string, specs: Specs): boolean {
+  const isOpaque =
+    fullName.includes("|") && specs.get(fullName)?.traits.includes("opaqueSubcommands");
+  return missingCommands.has(fullName) || (specs.has(fullName) && isOpaque !== true);
+}
+
 /** Why a rule such as "+get", "-@admin" or "+select|0" cannot be. */
-function faultOfCommandRule(rule: string): string | undefined {
+function faultOfCommandRule(rule: string, specs: Specs): string | undefined {
   const name = rule.slice(1);
   if (name.startsWith("@")) {
-    return name === "@all" || allCategories.has(name.slice(1)) ? undefined : unknownName;
+    return name === "@all" || allCategories.some((each) => each === name.slice(1))
+      ? undefined
+      : unknownName;
   }
-  if (isCategorized(name)) {
+  if (isKnown(name, specs)) {
     return undefined;
   }
   const [, command = "", argument = ""] = /^\+(.*)\|(.*)$/s.exec(rule) ?? [];
-  if (!isCategorized(command)) {
+  if (!isKnown(command, specs)) {
     return unknownName;
   }
   if (command.includes("|")) {
@@ -69,13 +82,13 @@ function faultOfCommandRule(rule: string): string | undefined {
   if (!/^[!-~]{1,64}$/.test(argument)) {
     return syntax;
   }
-  return containers.has(command) ? unknownName : undefined;
+  return hasAclSubcommands(specs.get(command)) ? unknownName : undefined;
 }
 
-function selectorWordOf(text: string, typed: string): string {
+function selectorWordOf(text: string, typed: string, specs: Specs): string {
   const lower = text.toLowerCase();
   if (/^[+-]/.test(text)) {
-    const fault = faultOfCommandRule(lower);
+    const fault = faultOfCommandRule(lower, specs);
     if (fault !== undefined) {
       throw modifierError(typed, fault);
     }
@@ -90,7 +103,7 @@ function selectorWordOf(text: string, typed: string): string {
   return word;
 }
 
-function wordsOf(typed: string): readonly string[] {
+function wordsOf(typed: string, specs: Specs): readonly string[] {
   const [sign, rest] = [typed[0], typed.slice(1)];
   if (sign === undefined) {
     return [];
@@ -106,9 +119,11 @@ function wordsOf(typed: string): readonly string[] {
   }
   if (sign === "(") {
     const inner = rest.slice(0, -1).match(/[^ \t-\r]+/g) ?? [];
-    return ["(", ...inner.map((text) => selectorWordOf(text, typed)), ")"];
+    return ["(", ...inner.map((text) => selectorWordOf(text, typed, specs)), ")"];
   }
-  return [userWords.has(typed.toLowerCase()) ? typed.toLowerCase() : selectorWordOf(typed, typed)];
+  return [
+    userWords.has(typed.toLowerCase()) ? typed.toLowerCase() : selectorWordOf(typed, typed, specs),
+  ];
 }
 
 /** A selector in parentheses may come as several arguments. */
@@ -131,11 +146,11 @@ function withWholeSelectors(texts: readonly string[]): readonly string[] {
 }
 
 /** Throws ErrorReply. */
-export function parseModifiers(args: readonly Uint8Array[]): readonly Modifier[] {
+export function parseModifiers(args: readonly Uint8Array[], specs: Specs): readonly Modifier[] {
   if (totalLength(args) + args.length > modifiersBytesMax) {
     throw new ErrorReply(`ERR ${tooManyRules}`);
   }
   return withWholeSelectors(args.map(latin1)).flatMap((typed) =>
-    wordsOf(typed).map((word) => ({ word, typed })),
+    wordsOf(typed, specs).map((word) => ({ word, typed })),
   );
 }

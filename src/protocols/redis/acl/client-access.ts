@@ -4,6 +4,7 @@ import { AclLogin, type Client, type Requests } from "../../../admission/index.t
 import { type Caller, QuorateError } from "../../../base/index.ts";
 import { Acl, aclOf } from "../commands/acl.ts";
 import { rangeOfKey } from "../commands/rights.ts";
+import type { CommandSpec } from "../commands/spec.ts";
 import type { Checked, SubscriptionKind } from "../executor/contract.ts";
 import { rangeOfSubscription } from "./channel-permissions.ts";
 
@@ -61,7 +62,7 @@ export class ClientAccess {
   /** Gives `sent` its `recheck`. `permitting` are rules that are known to permit it. */
   checked<T extends Checked>(
     sent: T,
-    name: string,
+    command: CommandSpec,
     args: readonly Uint8Array[],
     permitting?: Acl,
   ): T {
@@ -71,7 +72,7 @@ export class ClientAccess {
     let last = permitting;
     const recheck: Checked["recheck"] = () => {
       const { acl } = this;
-      const denial = acl === last ? undefined : acl?.denialOf(name, args);
+      const denial = acl === last ? undefined : acl?.denialOf(command, args);
       last = denial === undefined ? acl : last;
       return denial;
     };
@@ -108,11 +109,11 @@ export class ClientAccess {
   }
 
   /** For a command that changes the member or shows other clients: everybody may without users. */
-  mayAdminister(name: string, args: readonly Uint8Array[]): boolean {
+  mayAdminister(command: CommandSpec, args: readonly Uint8Array[]): boolean {
     const { auth } = this.#admission.handle;
     const { isLoggedIn, acl } = this;
     if (acl !== undefined) {
-      return acl.missingRight(name, args) === undefined;
+      return acl.missingRight(command, args) === undefined;
     }
     return !auth.enabled || (isLoggedIn && auth.checkRoot(this.caller) === undefined);
   }

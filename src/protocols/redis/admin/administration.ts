@@ -3,6 +3,7 @@
 import type { RenewedWrites } from "../../../admission/index.ts";
 import { type Caller, utf8 } from "../../../base/index.ts";
 import type { CommandResult } from "../../../node/handle.ts";
+import type { CommandSpec } from "../commands/spec.ts";
 import type { Session } from "../session/session.ts";
 
 /**
@@ -11,12 +12,12 @@ import type { Session } from "../session/session.ts";
  */
 export function administer(
   session: Session,
-  [name, subcommand]: readonly [string, string],
+  [command, subcommand]: readonly [CommandSpec, string],
   renewedWrites: RenewedWrites,
   propose: (caller: Caller) => Promise<CommandResult>,
 ): Promise<CommandResult> {
   return renewedWrites.run(session.caller, (caller) => {
-    const denial = session.access.acl?.denialOf(name, [utf8(subcommand)]);
+    const denial = session.access.acl?.denialOf(command, [utf8(subcommand)]);
     return denial === undefined ? propose(caller) : Promise.reject(denial);
   });
 }

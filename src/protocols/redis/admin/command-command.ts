@@ -1,82 +1,71 @@
 // COMMAND: what commands there are. Clients ask which arguments are keys.
 
-import { ownValue, utf8 } from "../../../base/index.ts";
-import { latin1, lowerCase, optionOf, syntaxError } from "../commands/arguments/arguments.ts";
-import { categoriesOf, namesOf } from "../commands/categories.ts";
-import type { Command } from "../commands/command.ts";
-import { withFlags } from "../commands/key-access.ts";
-import type { Session } from "../session/session.ts";
+import { utf8 } from "../../../base/index.ts";
+import { lowerCase, optionOf, syntaxError } from "../commands/arguments/arguments.ts";
+import type { KeySpec } from "../commands/key-specs.ts";
+import {
+  calledCommand,
+  type CommandSpec,
+  fitsArity,
+  keysOf,
+  keysWithFlags,
+} from "../commands/spec.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
 import type { Answer } from "../resp/answer.ts";
-import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../resp/reply.ts";
 import {
-  type CommandEntry,
+  ErrorReply,
+  MapReply,
+  mapReplyOf,
+  nullArray,
+  type Reply,
+  SetReply,
+} from "../resp/reply.ts";
+import type { Session } from "../session/session.ts";
+import {
   type CommandLookup,
-  container,
   type Context,
-  fitsArity,
+  defineSessionCommand,
   type SessionCommand,
   type Subcommand,
 } from "./command.ts";
-import { keysAmong, noKeys } from "./command-table.ts";
-import { tipsOf } from "./command-tips.ts";
-import { keySpecificationsOf, shardChannelPositions } from "./key-specifications.ts";
 
 type Parts = Pick<Context, "commands">;
 
 const unknownCommand = "ERR Invalid command specified";
-const verticalBar = 0x7c;
 /** Far more than there are. The description of one takes kilobytes. */
 const describedMax = 4_096;
 
 /** In Redis the subcommands are an array only if there are any. */
 const none = new SetReply([]);
 
-/** A subcommand has the flags of its command, but "denyoom" only if it is refused. */
-function flagsOf({ onData, onSession }: CommandEntry, subcommand?: string): readonly string[] {
-  const flags = onData?.flags ?? onSession?.flags ?? [];
-  const isTaken = subcommand !== undefined && onData?.isTakenWhenFull?.([utf8(subcommand)]);
-  return isTaken === true ? flags.filter((flag) => flag !== "denyoom") : flags;
-}
-
-/** `subcommand` is one of `entry.subcommands`. */
-function describe(entry: CommandEntry, subcommand?: string): Reply {
-  const { name, arity, onData, onSession, subcommands = {} } = entry;
-  const keys = onData?.keys ?? onSession?.keys ?? shardChannelPositions.get(name) ?? noKeys;
-  const flags = new SetReply([...flagsOf(entry, subcommand)]);
-  const fullName = subcommand === undefined ? name : `${name}|${subcommand.toLowerCase()}`;
-  const categories = new SetReply(categoriesOf(fullName).map((category) => `@${category}`));
-  if (subcommand === undefined) {
-    const rows = Object.keys(subcommands).map((each) => describe(entry, each));
-    const tipsAndKeys = tipsAndKeysOf(name, rows.length === 0 ? keys : noKeys);
-    return [
+function describeKeySpec({ flags, begin, find }: KeySpec, isVariable: boolean): Reply {
+  const replyOf = ({ type, ...fields }: KeySpec["begin" | "find"]): Reply => {
+    const spec = Object.entries<string | number>(fields).flatMap(([name, value]) => [
       utf8(name),
-      arity,
-      flags,
-      ...keys,
-      categories,
-      ...tipsAndKeys,
-      rows.length === 0 ? none : rows,
-    ];
-  }
-  const own = subcommand.toLowerCase();
-  const ownKeys = onSession?.subcommands?.find((each) => each.name === own)?.keys ?? keys;
-  const positions = own === "help" ? noKeys : ownKeys;
-  const head = [utf8(fullName), subcommands[subcommand] as number, flags];
-  return [...head, ...positions, categories, ...tipsAndKeysOf(fullName, positions), none];
+      typeof value === "string" ? utf8(value) : value,
+    ]);
+    return mapReplyOf({ type: utf8(type), spec: new MapReply(spec) });
+  };
+  return mapReplyOf({
+    flags: new SetReply([...flags.split(" "), ...(isVariable ? ["variable_flags"] : [])]),
+    begin_search: replyOf(begin),
+    find_keys: replyOf(find),
+  });
 }
 
-function tipsAndKeysOf(name: string, positions: Command["keys"]): Reply[] {
-  return [tipsOf(name), keySpecificationsOf(name, positions)];
-}
-
-/** Of a command, or of a subcommand such as "client|list". */
-function describeNamed(commands: CommandLookup, name: Uint8Array): Reply {
-  const at = name.indexOf(verticalBar);
-  const entry = commands.get(at < 0 ? name : name.subarray(0, at));
-  const subcommand = at < 0 ? undefined : optionOf(name.subarray(at + 1));
-  const isKnown = subcommand === undefined || Object.hasOwn(entry?.subcommands ?? {}, subcommand);
-  return entry !== undefined && isKnown ? describe(entry, subcommand) : nullArray;
+function describe(command: CommandSpec): Reply {
+  const { subcommands, keyFlags } = command;
+  const keys = subcommands === undefined ? command.keys : [];
+  return [
+    utf8(command.fullName),
+    command.arity,
+    new SetReply(command.flags),
+    ...command.keyPositions,
+    new SetReply(command.categories.map((category) => `@${category}`)),
+    new SetReply(command.tips.map(utf8)),
+    new SetReply(keys.map((spec) => describeKeySpec(spec, keyFlags !== undefined))),
+    subcommands?.values().map(describe).toArray() ?? none,
+  ];
 }
 
 /** The keys among the arguments of a command, which begin with its name. Throws ErrorReply. */
@@ -85,16 +74,16 @@ function findKeys(commands: CommandLookup, [name, ...args]: readonly Uint8Array[
   if (entry === undefined) {
     throw new ErrorReply(unknownCommand);
   }
-  const arity = ownValue(entry.subcommands ?? {}, optionOf(args[0])) ?? entry.arity;
-  if (!fitsArity(arity, args.length + 1)) {
+  const { spec } = entry;
+  if (!fitsArity(calledCommand(spec, args), args)) {
     throw new ErrorReply("ERR Invalid number of arguments specified for command");
   }
-  const keys = keysAmong(entry, args);
+  const keys = keysOf(spec, args);
   // A script may do without.
-  if (keys.length === 0 && entry.onData?.group !== "scripting") {
+  if (keys.length === 0 && spec.group !== "scripting") {
     throw new ErrorReply("ERR The command has no key arguments");
   }
-  return { name: entry.name, args, keys };
+  return { spec, args, keys };
 }
 
 function getKeysAndFlags(
@@ -102,8 +91,8 @@ function getKeysAndFlags(
   words: readonly Uint8Array[],
   { commands }: Parts,
 ): Answer {
-  const { name, args, keys } = findKeys(commands, words);
-  return withFlags(name, args, keys).map(([key, flags]) => [key, new SetReply(flags)]);
+  const { spec, args } = findKeys(commands, words);
+  return keysWithFlags(spec, args).map(([key, flags]) => [key, new SetReply(flags.split(" "))]);
 }
 
 function listNames(_session: Session, args: readonly Uint8Array[], { commands }: Parts): Answer {
@@ -115,21 +104,24 @@ function listNames(_session: Session, args: readonly Uint8Array[], { commands }:
     }
     isListed = filterOf(optionOf(kind), value);
   }
-  return commands.entries.flatMap(namesOf).filter(isListed).map(utf8);
+  return commands.specs
+    .values()
+    .filter(isListed)
+    .map(({ fullName }) => utf8(fullName))
+    .toArray();
 }
 
-/** `name` is that of the command or of a subcommand. */
-type Filter = (name: string) => boolean;
+type Filter = (command: CommandSpec) => boolean;
 
 function filterOf(kind: string, value: Uint8Array): Filter {
   switch (kind) {
     case "PATTERN": {
       checkPatternLength(value);
       const glob = new Glob(lowerCase(value));
-      return (name) => glob.matches(utf8(name));
+      return ({ fullName }) => glob.matches(utf8(fullName));
     }
     case "ACLCAT":
-      return (name) => categoriesOf(name).includes(latin1(value).toLowerCase());
+      return ({ categories }) => categories.some((each) => each === optionOf(value).toLowerCase());
     case "MODULE":
       return () => false;
     default:
@@ -143,12 +135,15 @@ function describeMany(
   { commands }: Parts,
 ): Answer {
   if (names.length === 0) {
-    return commands.entries.map((entry) => describe(entry));
+    return commands.entries.map(({ spec }) => describe(spec));
   }
   if (names.length > describedMax) {
     throw new ErrorReply(`ERR more than ${describedMax} commands`);
   }
-  return names.map((name) => describeNamed(commands, name));
+  return names.map((name) => {
+    const command = commands.specs.get(optionOf(name).toLowerCase());
+    return command === undefined ? nullArray : describe(command);
+  });
 }
 
 /** Without names redis-cli asks for its help. At an error it shows its own, which tells more. */
@@ -162,8 +157,7 @@ function documentation(
   }
   const entries = names.map((name) => commands.get(name)).filter((each) => each !== undefined);
   return new MapReply(
-    entries.flatMap(({ name, onData, onSession }) => {
-      const group = onData?.group ?? onSession?.group ?? "generic";
+    entries.flatMap(({ spec: { name, group } }) => {
       const shown = group === "sortedset" ? "sorted-set" : group;
       return [utf8(name), new MapReply([utf8("group"), utf8(shown)])];
     }),
@@ -180,6 +174,7 @@ const subcommands: readonly Subcommand[] = [
   {
     name: "info",
     arity: -2,
+    tips: ["nondeterministic_output_order"],
     usage: "[<command-name> ...]",
     doc: "Return arity, flags and positions of keys.",
     execute: describeMany,
@@ -187,6 +182,7 @@ const subcommands: readonly Subcommand[] = [
   {
     name: "docs",
     arity: -2,
+    tips: ["nondeterministic_output_order"],
     usage: "<command-name> ...",
     doc: "Return the groups that commands belong to.",
     execute: documentation,
@@ -194,6 +190,7 @@ const subcommands: readonly Subcommand[] = [
   {
     name: "list",
     arity: -2,
+    tips: ["nondeterministic_output_order"],
     usage: "[FILTERBY (MODULE|ACLCAT|PATTERN) <value>]",
     doc: "Return the names of commands.",
     execute: listNames,
@@ -214,11 +211,18 @@ const subcommands: readonly Subcommand[] = [
   },
 ];
 
-const withSubcommand = container("command", "server", ["loading", "stale"], subcommands);
+const withSubcommand = defineSessionCommand("server", {
+  name: "command",
+  flags: ["loading", "stale"],
+  arity: -1,
+  traits: ["report"],
+  categories: ["connection"],
+  tips: ["nondeterministic_output_order"],
+  subcommands,
+});
 
 export const commandCommand: SessionCommand = {
   ...withSubcommand,
-  arity: -1,
   execute: (session, args, context) =>
     args.length === 0
       ? describeMany(session, [], context)

@@ -1,82 +1,79 @@
-// Commands on the connection and the member, not on data: what one is, and those that have
-// subcommands.
+// The definition of a command that acts on the connection or the member, not on data.
+//
+// To add one, give it an entry in the `defineSessionCommands` of its subject, with the
+// `featureLevel` of the coming release, since scripts can tell whether it exists.
 
-import { fromUtf8 } from "../../../base/index.ts";
-import { optionOf } from "../commands/arguments/arguments.ts";
-import type { Command } from "../commands/command.ts";
-import type { Session } from "../session/session.ts";
+import { utf8 } from "../../../base/index.ts";
+import { type Args, optionOf } from "../commands/arguments/arguments.ts";
+import type { Command, ConnectionCommandSpec } from "../commands/command.ts";
+import {
+  type CommandGroup,
+  type CommandSpec,
+  type ContainerMetadata,
+  type Metadata,
+  parseSubcommand,
+  resolveCommand,
+  resolveContainer,
+} from "../commands/spec.ts";
+import type { DataCommand } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
-import { ErrorReply, type Reply } from "../resp/reply.ts";
+import { ErrorReply } from "../resp/reply.ts";
+import type { Session } from "../session/session.ts";
 import type { Services } from "./services.ts";
 
-export type SessionCommandGroup =
-  "connection" | "server" | "transactions" | "pubsub" | "cluster" | "sentinel";
-
-/** As COMMAND tells them. `no_auth`: also for clients that have not logged in. */
-export type SessionCommandFlag =
-  /** Among users with roles, for root alone. */
-  | "admin"
-  | "blocking"
-  | "pubsub"
-  | "noscript"
-  | "loading"
-  | "stale"
-  | "fast"
-  | "no_auth"
-  | "no_multi"
-  | "movablekeys"
-  | "allow_busy";
-
-export interface SessionCommand {
-  /** In lower case. */
-  readonly name: string;
-  /** With the name; negative for "at least". */
-  readonly arity: number;
-  readonly group: SessionCommandGroup;
-  readonly flags: readonly SessionCommandFlag[];
-  /** As those of commands on data. */
-  readonly keys?: readonly [first: number, last: number, step: number];
-  readonly subcommands?: readonly Subcommand[];
-  /** `args` are without the name. May throw ErrorReply. */
-  execute(
-    session: Session,
-    args: readonly Uint8Array[],
-    context: Context,
-  ): Answer | Promise<Answer>;
+interface Behavior extends Pick<ConnectionCommandSpec, "inScript" | "scriptArgsMax"> {
+  /** Redis queues it after MULTI, and answers this error when its turn comes. */
+  readonly refusalInTransaction?: string;
+  /**
+   * For a "report" that also changes something with some options, and must not be left out then.
+   */
+  readonly hasEffect?: (args: Args) => boolean;
+  /** For a command that logs in: the user that it names, for ACL LOG. */
+  readonly loginName?: (args: Args) => Uint8Array | undefined;
+  /** `args` follow the name, and that of a subcommand. May throw ErrorReply. */
+  execute(session: Session, args: Args, context: Context): Answer | Promise<Answer>;
 }
 
-export interface Subcommand {
-  readonly name: string;
-  /** With the names of the command and of the subcommand. */
-  readonly arity: number;
-  /** What follows the name, as HELP shows it. */
-  readonly usage?: string;
-  /** A sentence for HELP. */
+export interface SessionCommandDefinition extends Metadata, Behavior {}
+
+export interface Subcommand extends SessionCommandDefinition {
   readonly doc: string;
-  /** As those of a command, counted from its name. */
-  readonly keys?: readonly [first: number, last: number, step: number];
-  /** Among users with roles, for root alone. */
-  readonly isForRoot?: boolean;
-  /** `args` are without both names. */
-  execute(
-    session: Session,
-    args: readonly Uint8Array[],
-    context: Context,
-  ): Answer | Promise<Answer>;
+}
+
+interface ContainerDefinition extends ContainerMetadata, Pick<Behavior, "inScript"> {
+  readonly subcommands: readonly Subcommand[];
+}
+
+export interface SessionCommand extends ConnectionCommandSpec, Behavior {
+  readonly subcommands?: ReadonlyMap<string, SessionCommand>;
+}
+
+/** Answers some calls of a command on data by itself, outside of transactions and scripts. */
+export interface Interceptor {
+  readonly command: Command;
+  /** Undefined for a call that is left to the command. */
+  bodyFor(
+    args: Args,
+  ):
+    | ((session: Session, sent: DataCommand, context: Context) => Answer | Promise<Answer>)
+    | undefined;
 }
 
 export interface CommandEntry {
-  readonly name: string;
-  readonly arity: number;
-  readonly subcommands: Command["subcommands"];
-  /** Undefined for a command on data, which `onData` is then. */
+  readonly spec: CommandSpec;
+  /** One of these two is the same as `spec`. */
   readonly onSession: SessionCommand | undefined;
   readonly onData: Command | undefined;
+  readonly interceptor: Interceptor | undefined;
 }
 
 export interface CommandLookup {
   readonly entries: readonly CommandEntry[];
+  /** Commands and subcommands, by their full names. */
+  readonly specs: ReadonlyMap<string, CommandSpec>;
   get(name: Uint8Array): CommandEntry | undefined;
+  /** For a body that checks its own permission again. */
+  named(name: string): CommandSpec;
 }
 
 /** What handlers are called with. */
@@ -84,64 +81,52 @@ export interface Context extends Services {
   readonly commands: CommandLookup;
 }
 
-export function wrongArity(name: string): ErrorReply {
-  return new ErrorReply(`ERR wrong number of arguments for '${name}' command`);
-}
-
 export function notPermitted({ access: { user } }: Session, name: string): ErrorReply {
   return new ErrorReply(`NOPERM User ${user} has no permissions to run the '${name}' command`);
 }
 
-/** Whether `count` arguments, with the name, are as many as the arity asks for. */
-export function fitsArity(arity: number, count: number): boolean {
-  return arity < 0 ? count >= -arity : count === arity;
-}
-
-/** A command that does nothing itself, save for its subcommands. */
-export function container(
-  name: string,
-  group: SessionCommandGroup,
-  flags: readonly SessionCommandFlag[],
-  given: readonly Subcommand[],
+export function defineSessionCommand(
+  group: CommandGroup,
+  definition: SessionCommandDefinition | ContainerDefinition,
 ): SessionCommand {
-  const help: Subcommand = {
-    name: "help",
-    arity: 2,
-    doc: "Print this help.",
-    execute: () => helpOf(name, subcommands),
-  };
-  const subcommands = [...given, help];
-  const byName = new Map(subcommands.map((each) => [each.name, each]));
-  return {
-    name,
-    arity: -2,
+  if (!("subcommands" in definition)) {
+    return resolveCommand(group, definition);
+  }
+  const container = resolveContainer(
     group,
-    flags,
-    subcommands,
-    execute: (session, [first = new Uint8Array(0), ...rest], context) => {
-      const subcommand = byName.get(optionOf(first).toLowerCase());
-      if (subcommand === undefined) {
-        const upper = name.toUpperCase();
-        const typed = fromUtf8(first.subarray(0, 128));
-        throw new ErrorReply(`ERR unknown subcommand '${typed}'. Try ${upper} HELP.`);
+    definition,
+    definition.subcommands,
+    (help): Behavior => ({ execute: () => help }),
+  );
+  return {
+    ...container,
+    execute(session, args, context) {
+      const subcommand = parseSubcommand(container.name, container.subcommands, args);
+      if (subcommand.flags.includes("admin") && !session.access.mayAdminister(container, args)) {
+        throw notPermitted(session, subcommand.fullName);
       }
-      if (!fitsArity(subcommand.arity, rest.length + 2)) {
-        throw wrongArity(`${name}|${subcommand.name}`);
-      }
-      if (subcommand.isForRoot === true && !session.access.mayAdminister(name, [first])) {
-        throw notPermitted(session, `${name}|${subcommand.name}`);
-      }
-      session.lastCommand = `${name}|${subcommand.name}`;
-      return subcommand.execute(session, rest, context);
+      session.lastCommand = subcommand.fullName;
+      return subcommand.execute(session, args.slice(1), context);
     },
   };
 }
 
-function helpOf(name: string, subcommands: readonly Subcommand[]): Reply {
-  const head = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
-  const lines = subcommands.flatMap((each) => [
-    `${each.name.toUpperCase()}${each.usage === undefined ? "" : ` ${each.usage}`}`,
-    `    ${each.doc}`,
-  ]);
-  return [head, ...lines];
+export function defineSessionCommands(
+  group: CommandGroup,
+  definitions: readonly (SessionCommandDefinition | ContainerDefinition)[],
+): readonly SessionCommand[] {
+  return definitions.map((definition) => defineSessionCommand(group, definition));
+}
+
+/** For `redact`. */
+export const redacted: Uint8Array = utf8("(redacted)");
+
+/** Hides so many arguments behind each occurrence of the option. */
+export function redactBehind(args: Args, option: string, count: number): Args {
+  let lastAt = -1;
+  return args.map((arg, at) => {
+    const isSecret = at <= lastAt;
+    lastAt = optionOf(arg) === option ? at + count : lastAt;
+    return isSecret ? redacted : arg;
+  });
 }

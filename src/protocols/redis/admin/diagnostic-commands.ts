@@ -1,17 +1,32 @@
 // MEMORY and DEBUG: as much as tools and test suites ask for. Figures of the member are under
 // /metrics.
 
-import { afterAtLeast, fromUtf8, ownValue, utf8 } from "../../../base/index.ts";
+import { afterAtLeast, emptyBytes, fromUtf8, ownValue, utf8 } from "../../../base/index.ts";
+import { type Args, syntaxError } from "../commands/arguments/arguments.ts";
 import { parseDouble } from "../commands/arguments/floats.ts";
-import { parseSamples } from "../commands/keys/memory-usage.ts";
-import type { Session } from "../session/session.ts";
+import type { ScriptClient } from "../commands/command.ts";
+import { keyAt } from "../commands/key-specs.ts";
+import { parseSamples, usageOf } from "../commands/keys/memory-usage.ts";
+import type { Tip } from "../commands/spec.ts";
 import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.ts";
-import { container, type SessionCommand, type Subcommand } from "./command.ts";
+import type { Session } from "../session/session.ts";
+import {
+  type Context,
+  defineSessionCommands,
+  type SessionCommand,
+  type Subcommand,
+} from "./command.ts";
 import { memoryStatistics } from "./memory-statistics.ts";
 import type { Services } from "./services.ts";
 
 const seeMetrics = new VerbatimReply("Figures of the memory are under /metrics.\n");
+
+const ofEachShard: readonly Tip[] = [
+  "nondeterministic_output",
+  "request_policy:all_shards",
+  "response_policy:special",
+];
 
 function nothing(name: string, answer: Reply, arity = -2): Subcommand {
   return { name, arity, doc: "Accepted, with nothing to do or tell.", execute: () => answer };
@@ -20,7 +35,7 @@ function nothing(name: string, answer: Reply, arity = -2): Subcommand {
 function usage(
   session: Session,
   [key, ...options]: readonly Uint8Array[],
-  { executor }: Pick<Services, "executor">,
+  { commands, executor }: Pick<Context, "commands" | "executor">,
 ): Promise<Answer> {
   const { databaseIndex, caller } = session;
   const usage = executor.keyspace.usage(
@@ -31,7 +46,16 @@ function usage(
   );
   // The read may bring a change of the rules with it.
   const args = [utf8("usage"), key as Uint8Array];
-  return usage.then((sizeBytes) => session.access.acl?.denialOf("memory", args) ?? sizeBytes);
+  return usage.then(
+    (sizeBytes) => session.access.acl?.denialOf(commands.named("memory"), args) ?? sizeBytes,
+  );
+}
+
+function usageInScript(client: ScriptClient, [key = emptyBytes, ...options]: Args): Reply {
+  // The call of TYPE checks the permission for the key.
+  const type = options.length === 1 ? new ErrorReply(syntaxError) : client.call("type", [key]);
+  const database = () => client.surroundings.keySpace.database(client.databaseIndex);
+  return type instanceof ErrorReply ? type : usageOf(database(), key, parseSamples(options));
 }
 
 function pauseConnection(
@@ -65,36 +89,44 @@ const debugReplies: Readonly<Record<string, Reply>> = {
   map: new MapReply([0, 0, 1, 1, 2, 0]),
 };
 
-export const diagnosticCommands: readonly SessionCommand[] = [
-  container(
-    "memory",
-    "server",
-    ["stale"],
-    [
+export const diagnosticCommands: readonly SessionCommand[] = defineSessionCommands("server", [
+  {
+    name: "memory",
+    flags: ["stale"],
+    traits: ["report"],
+    subcommands: [
       {
         name: "usage",
         arity: -3,
+        categories: ["read"],
+        keys: [keyAt(2, "RO")],
+        scriptArgsMax: 4,
+        inScript: usageInScript,
         usage: "<key> [SAMPLES <count>]",
-        keys: [2, 2, 1],
+
         doc: "Estimate the bytes that a key takes.",
         execute: usage,
       },
-      nothing("purge", "OK", 2),
-      nothing("doctor", seeMetrics, 2),
-      nothing("malloc-stats", seeMetrics, 2),
+      {
+        ...nothing("purge", "OK", 2),
+        tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+      },
+      { ...nothing("doctor", seeMetrics, 2), tips: ofEachShard },
+      { ...nothing("malloc-stats", seeMetrics, 2), tips: ofEachShard },
       {
         name: "stats",
         arity: 2,
+        tips: ofEachShard,
         doc: "Return the size of the data and the memory of the process.",
         execute: memoryStatistics,
       },
     ],
-  ),
-  container(
-    "debug",
-    "server",
-    ["admin", "noscript", "loading", "stale"],
-    [
+  },
+  {
+    name: "debug",
+    flags: ["admin", "noscript", "loading", "stale"],
+    traits: ["opaqueSubcommands", "sleeps"],
+    subcommands: [
       ...accepted.map((name) => nothing(name, "OK")),
       {
         name: "sleep",
@@ -106,6 +138,7 @@ export const diagnosticCommands: readonly SessionCommand[] = [
       {
         name: "protocol",
         arity: 3,
+        traits: ["report"],
         usage: "<type>",
         doc: "Reply with a value of that type.",
         execute: (_session, [type = new Uint8Array(0)]) => {
@@ -117,5 +150,5 @@ export const diagnosticCommands: readonly SessionCommand[] = [
         },
       },
     ],
-  ),
-];
+  },
+]);

@@ -17,7 +17,7 @@ export function executeOnSession(
   context: Context,
 ): Answer | Promise<Answer> {
   // The right may have ended while the command waited, as in a transaction.
-  if (command.flags.includes("admin") && !session.access.mayAdminister(command.name, args)) {
+  if (command.flags.includes("admin") && !session.access.mayAdminister(command, args)) {
     throw notPermitted(session, command.name);
   }
   const fail = (error: unknown): never => {

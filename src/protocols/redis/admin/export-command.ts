@@ -1,18 +1,19 @@
 // EXPORT, which Redis does not have: the data of one moment as an RDB file, piece by piece.
 
 import { emptyBytes } from "../../../base/index.ts";
-import { container, type SessionCommand } from "./command.ts";
 import { syntaxError } from "../commands/arguments/arguments.ts";
 import { ErrorReply } from "../resp/reply.ts";
+import { defineSessionCommand, type SessionCommand } from "./command.ts";
 
-export const exportCommand: SessionCommand = container(
-  "export",
-  "server",
-  ["noscript", "no_multi"],
-  [
+export const exportCommand: SessionCommand = defineSessionCommand("server", {
+  name: "export",
+  flags: ["noscript", "no_multi"],
+  categories: ["keyspace"],
+  subcommands: [
     {
       name: "begin",
       arity: -2,
+      categories: ["keyspace", "read"],
       usage: "[<prefix>]",
       doc: "Begin an RDB file of the data as it is now, and return its first piece.",
       execute: ({ access }, [prefix = emptyBytes, ...rest], { exports }) => {
@@ -26,8 +27,9 @@ export const exportCommand: SessionCommand = container(
     {
       name: "next",
       arity: 2,
+      categories: ["keyspace", "read"],
       doc: "Return the next piece, 1 for the last, and counts of keys, libraries, keys scanned and all keys.",
       execute: ({ access }, _args, { exports }) => exports.next(access),
     },
   ],
-);
+});

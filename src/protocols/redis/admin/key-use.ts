@@ -1,15 +1,16 @@
-// OBJECT IDLETIME and FREQ outside of transactions and scripts, where members may know different
-// things.
+// OBJECT IDLETIME and FREQ outside of transactions and scripts, where they can use statistics that
+// are not replicated.
 
 import { fromUtf8, utf8 } from "../../../base/index.ts";
 import { hashOf } from "../../../state/keyspace/index.ts";
 import { optionOf } from "../commands/arguments/arguments.ts";
-import { noFrequency } from "../commands/keys/object.ts";
-import type { Session } from "../session/session.ts";
+import { noFrequency, objectCommand } from "../commands/keys/object.ts";
 import type { DataCommand } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
 import { ErrorReply } from "../resp/reply.ts";
+import type { Session } from "../session/session.ts";
 import { askOthers, type Question } from "./clients/other-members.ts";
+import type { Interceptor } from "./command.ts";
 import type { Services } from "./services.ts";
 
 type Parts = Pick<Services, "executor" | "node">;
@@ -20,14 +21,6 @@ export const idleQuestion: Question<Parts> = {
   answer: ({ node }, [hash]) =>
     String(node.keyUsage.idleSeconds(Number(fromUtf8(hash as Uint8Array)))),
 };
-
-export function asksForUse({ name, args }: DataCommand): boolean {
-  return name === "object" && ["IDLETIME", "FREQ"].includes(optionOf(args[0]));
-}
-
-export function useOfKey(session: Session, command: DataCommand, parts: Parts): Promise<Answer> {
-  return (optionOf(command.args[0]) === "FREQ" ? frequency : idleTime)(session, command, parts);
-}
 
 async function frequency(
   { caller }: Session,
@@ -58,3 +51,13 @@ async function idleTime(
   const isKnown = others.length >= node.status().otherMemberCount;
   return isKnown ? Math.min(node.keyUsage.idleSeconds(hash), ...others.map(Number)) : 0;
 }
+
+const bodies = new Map([
+  ["FREQ", frequency],
+  ["IDLETIME", idleTime],
+]);
+
+export const keyUseInterceptor: Interceptor = {
+  command: objectCommand,
+  bodyFor: ([subcommand]) => bodies.get(optionOf(subcommand)),
+};

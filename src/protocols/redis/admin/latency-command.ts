@@ -4,7 +4,7 @@ import { fromUtf8, utf8 } from "../../../base/index.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.ts";
 import type { CommandFigures } from "../statistics/command-statistics.ts";
 import type { LatencyEvent } from "../statistics/latency-monitor.ts";
-import { container } from "./command.ts";
+import { defineSessionCommand, type SessionCommand } from "./command.ts";
 import type { Services } from "./services.ts";
 
 type Parts = Pick<Services, "clock" | "latency" | "statistics">;
@@ -82,14 +82,15 @@ function histograms({ statistics }: Parts, args: readonly Uint8Array[]): Reply {
   );
 }
 
-export const latencyCommand = container(
-  "latency",
-  "server",
-  ["admin", "noscript", "loading", "stale"],
-  [
+export const latencyCommand: SessionCommand = defineSessionCommand("server", {
+  name: "latency",
+  flags: ["admin", "noscript", "loading", "stale"],
+  subcommands: [
     {
       name: "latest",
       arity: 2,
+      traits: ["report"],
+      tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
       doc: "Return the last sample of each event, and its highest.",
       execute: (_session, _args, parts) =>
         [...parts.latency.events].map(([name, { samples, maxMs }]) => {
@@ -100,6 +101,8 @@ export const latencyCommand = container(
     {
       name: "history",
       arity: 3,
+      traits: ["report"],
+      tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
       usage: "<event>",
       doc: "Return the samples of an event: a time, and the milliseconds of the slowest then.",
       execute: (_session, [name = new Uint8Array(0)], parts) =>
@@ -111,6 +114,8 @@ export const latencyCommand = container(
     {
       name: "graph",
       arity: 3,
+      traits: ["report"],
+      tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
       usage: "<event>",
       doc: "Return the samples of an event as bars.",
       execute: (_session, [given = new Uint8Array(0)], parts) => {
@@ -125,12 +130,15 @@ export const latencyCommand = container(
     {
       name: "doctor",
       arity: 2,
+      traits: ["report"],
+      tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
       doc: "Return what was slow, in words.",
       execute: (_session, _args, parts) => new VerbatimReply(report(parts)),
     },
     {
       name: "reset",
       arity: -2,
+      tips: ["request_policy:all_nodes", "response_policy:agg_sum"],
       usage: "[<event> ...]",
       doc: "Remove the samples of these events, or of all.",
       execute: (_session, names, parts) => parts.latency.reset(names.map(fromUtf8)),
@@ -138,9 +146,11 @@ export const latencyCommand = container(
     {
       name: "histogram",
       arity: -2,
+      traits: ["report"],
+      tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
       usage: "[<command> ...]",
       doc: "Return how many calls took up to how many microseconds.",
       execute: (_session, names, parts) => histograms(parts, names),
     },
   ],
-);
+});

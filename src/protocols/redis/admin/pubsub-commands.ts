@@ -2,16 +2,41 @@
 
 import { timeoutMsMin } from "../../../admission/index.ts";
 import { utf8 } from "../../../base/index.ts";
-import { isFailoverChannel } from "./cluster/failover-news.ts";
-import { container, type SessionCommand } from "./command.ts";
-import type { Services } from "./services.ts";
-import { tooManyPatterns } from "../commands/scripts/script-queries.ts";
-import type { Session } from "../session/session.ts";
+import { type Args, optionOf } from "../commands/arguments/arguments.ts";
+import type { Command, ScriptClient } from "../commands/command.ts";
+import { keysAt } from "../commands/key-specs.ts";
+import {
+  publishAmongCommands,
+  publishingCommands,
+  usesShardChannels,
+} from "../commands/publishing.ts";
+import {
+  notAllowed,
+  unknownCommand,
+  wrongArityInScript,
+} from "../commands/scripts/script-errors.ts";
+import {
+  askChannels,
+  askCounts,
+  askPatternCount,
+  askReceivers,
+  tooManyPatterns,
+} from "../commands/scripts/script-queries.ts";
+import { writeInReadOnlyScript } from "../commands/scripts/script-runner.ts";
+import { fitsArity, type Metadata } from "../commands/spec.ts";
 import type { DataCommand, SubscriptionKind } from "../executor/contract.ts";
 import { checkPatternLength } from "../glob.ts";
+import type { Subscriptions } from "../pubsub/subscriptions.ts";
 import { type Answer, Pushes } from "../resp/answer.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
-import type { Subscriptions } from "../pubsub/subscriptions.ts";
+import type { Session } from "../session/session.ts";
+import { isFailoverChannel } from "./cluster/failover-news.ts";
+import {
+  defineSessionCommands,
+  type SessionCommand,
+  type SessionCommandDefinition,
+} from "./command.ts";
+import type { Services } from "./services.ts";
 
 const channelRefused = "NOPERM No permissions to access a channel";
 
@@ -50,7 +75,19 @@ function inOrder(
     : delivered.then(() => (session.link.isEnding ? undefined : change()));
 }
 
-function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
+function subscriptionMetadata(
+  use: "subscribe" | "unsubscribe",
+  kind: SubscriptionKind,
+): Partial<Metadata> {
+  return {
+    flags: ["pubsub", "noscript", "loading", "stale"],
+    traits: ["allowedWhileSubscribed"],
+    keys: kind === "shardChannels" ? [keysAt(1, -1, "not_key")] : [],
+    channels: { use, kind },
+  };
+}
+
+function subscribe(name: string, kind: SubscriptionKind): SessionCommandDefinition {
   const add = (
     session: Session,
     names: readonly Uint8Array[],
@@ -72,8 +109,7 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
   return {
     name,
     arity: -2,
-    group: "pubsub",
-    flags: ["pubsub", "noscript", "loading", "stale"],
+    ...subscriptionMetadata("subscribe", kind),
     execute: (session, names, services) => {
       if (kind === "patterns") {
         names.forEach(checkPatternLength);
@@ -89,7 +125,7 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
   };
 }
 
-function unsubscribe(name: string, kind: SubscriptionKind): SessionCommand {
+function unsubscribe(name: string, kind: SubscriptionKind): SessionCommandDefinition {
   const remove = (
     session: Session,
     given: readonly Uint8Array[],
@@ -110,25 +146,43 @@ function unsubscribe(name: string, kind: SubscriptionKind): SessionCommand {
   return {
     name,
     arity: -1,
-    group: "pubsub",
-    flags: ["pubsub", "noscript", "loading", "stale"],
+    ...subscriptionMetadata("unsubscribe", kind),
     execute: (session, given, { subscriptions }) =>
       inOrder(session, subscriptions, () => remove(session, given, subscriptions)),
   };
 }
 
-function publish(name: string, isSharded: boolean): SessionCommand {
+/** `logged` is its form among the commands on data. */
+function publish(logged: Command): SessionCommandDefinition {
+  const { name, arity } = logged;
+  const isSharded = usesShardChannels(logged);
   return {
     name,
-    arity: 3,
-    group: "pubsub",
+    arity,
+    channels: { use: "publish", kind: isSharded ? "shardChannels" : "channels" },
+    keys: isSharded ? "not_key" : [],
     flags: ["pubsub", "loading", "stale", "fast"],
+    inScript({ surroundings, isReadOnly }, args, usesReply) {
+      if (isReadOnly) {
+        return writeInReadOnlyScript;
+      }
+      const message = publishAmongCommands(surroundings, args, isSharded);
+      // Asking for the count would cost a second log entry.
+      return usesReply
+        ? (surroundings.receiversOf(message) ??
+            askReceivers(surroundings, message.channel, isSharded))
+        : 0;
+    },
     // Only EXEC calls it, behind a change of subscriptions. Otherwise it is a data command.
-    execute: async ({ access }, args, { executor, subscriptions }) => {
+    execute: async ({ access }, args, { commands, executor, subscriptions }) => {
       const [channel = new Uint8Array(0), text = channel] = args;
       const message = { channel, text, isSharded };
       const own = subscriptions.countInTurn(() => subscriptions.receivers(message));
-      const command = access.checked<DataCommand>({ databaseIndex: 0, name, args }, name, args);
+      const command = access.checked<DataCommand>(
+        { databaseIndex: 0, name, args },
+        commands.named(name),
+        args,
+      );
       const [reply] = await executor.commands.run(access.caller, [command]);
       if (reply instanceof ErrorReply) {
         return reply;
@@ -156,23 +210,38 @@ function listing(kind: SubscriptionKind, name: string): SessionCommand["execute"
   };
 }
 
-export const pubsubCommands: readonly SessionCommand[] = [
+function pubsubInScript(client: ScriptClient, args: Args, usesReply: boolean): Reply {
+  const container = client.surroundings.connectionCommandOf("pubsub");
+  const subcommand = container?.subcommands?.get(optionOf(args[0]));
+  if (subcommand?.inScript === undefined) {
+    return subcommand === undefined ? unknownCommand : notAllowed;
+  }
+  return fitsArity(subcommand, args)
+    ? subcommand.inScript(client, args.slice(1), usesReply)
+    : wrongArityInScript;
+}
+
+export const pubsubCommands: readonly SessionCommand[] = defineSessionCommands("pubsub", [
   subscribe("subscribe", "channels"),
   subscribe("psubscribe", "patterns"),
-  subscribe("ssubscribe", "shardChannels"),
+  {
+    ...subscribe("ssubscribe", "shardChannels"),
+    refusalInTransaction: "ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client",
+  },
   unsubscribe("unsubscribe", "channels"),
   unsubscribe("punsubscribe", "patterns"),
   unsubscribe("sunsubscribe", "shardChannels"),
-  publish("publish", false),
-  publish("spublish", true),
-  container(
-    "pubsub",
-    "pubsub",
-    ["pubsub", "loading", "stale"],
-    [
+  ...publishingCommands.map(publish),
+  {
+    name: "pubsub",
+    flags: ["pubsub", "loading", "stale"],
+    traits: ["report"],
+    inScript: pubsubInScript,
+    subcommands: [
       {
         name: "channels",
         arity: -2,
+        inScript: ({ surroundings }, args) => askChannels(surroundings, "channels", args),
         usage: "[<pattern>]",
         doc: "Return the channels that have subscribers.",
         execute: listing("channels", "CHANNELS"),
@@ -180,6 +249,7 @@ export const pubsubCommands: readonly SessionCommand[] = [
       {
         name: "numsub",
         arity: -2,
+        inScript: ({ surroundings }, args) => askCounts(surroundings, "numsub", args),
         usage: "[<channel> ...]",
         doc: "Return how many subscribers each channel has, patterns aside.",
         execute: counts("channels"),
@@ -187,6 +257,7 @@ export const pubsubCommands: readonly SessionCommand[] = [
       {
         name: "numpat",
         arity: 2,
+        inScript: ({ surroundings }) => askPatternCount(surroundings),
         doc: "Return how many patterns have subscribers.",
         execute: (_session, _args, { subscriptions }) =>
           subscriptions.distinctNameCount("patterns"),
@@ -194,6 +265,7 @@ export const pubsubCommands: readonly SessionCommand[] = [
       {
         name: "shardchannels",
         arity: -2,
+        inScript: ({ surroundings }, args) => askChannels(surroundings, "shardchannels", args),
         usage: "[<pattern>]",
         doc: "Return the shard channels that have subscribers.",
         execute: listing("shardChannels", "SHARDCHANNELS"),
@@ -201,10 +273,11 @@ export const pubsubCommands: readonly SessionCommand[] = [
       {
         name: "shardnumsub",
         arity: -2,
+        inScript: ({ surroundings }, args) => askCounts(surroundings, "shardnumsub", args),
         usage: "[<channel> ...]",
         doc: "Return how many subscribers each shard channel has.",
         execute: counts("shardChannels"),
       },
     ],
-  ),
-];
+  },
+]);

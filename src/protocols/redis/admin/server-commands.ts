@@ -1,12 +1,23 @@
 // Commands about the member: its settings, its clock, and durability, which needs no commands here.
 
 import { fromUtf8, QuorateError, utf8 } from "../../../base/index.ts";
-import { optionOf, syntaxError } from "../commands/arguments/arguments.ts";
-import type { Session } from "../session/session.ts";
+import { toUnixMs } from "../../../state/keyspace/index.ts";
+import { type Args, optionOf, syntaxError } from "../commands/arguments/arguments.ts";
+import type { ScriptClient } from "../commands/command.ts";
+import { infoInScript } from "../commands/scripts/script-queries.ts";
 import type { Answer } from "../resp/answer.ts";
-import { ErrorReply, MapReply, VerbatimReply } from "../resp/reply.ts";
+import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.ts";
+import type { Session } from "../session/session.ts";
 import { administer } from "./administration.ts";
-import { container, type SessionCommand } from "./command.ts";
+import {
+  type Context,
+  defineSessionCommand,
+  defineSessionCommands,
+  redactBehind,
+  redacted,
+  type SessionCommand,
+  type SessionCommandDefinition,
+} from "./command.ts";
 import { applySettings } from "./config/apply-settings.ts";
 import { SettingError } from "./config/setting-kinds.ts";
 import { sharedSettings } from "./config/settings.ts";
@@ -16,7 +27,7 @@ import type { Services } from "./services.ts";
 async function setSettings(
   session: Session,
   args: readonly Uint8Array[],
-  services: Services,
+  services: Context,
 ): Promise<Answer> {
   const { node, renewedWrites, settings } = services;
   if (args.length % 2 !== 0) {
@@ -31,7 +42,7 @@ async function setSettings(
     const checked = settings.check(given);
     const shared = sharedSettings(checked);
     if (shared !== undefined) {
-      const result = await administer(session, ["config", "set"], renewedWrites, (caller) =>
+      const result = await administer(session, [configCommand, "set"], renewedWrites, (caller) =>
         node.dataQuota.changeSettings(caller, shared),
       );
       if (result.kind === "error") {
@@ -46,14 +57,23 @@ async function setSettings(
   return "OK";
 }
 
-const configCommand = container(
-  "config",
-  "server",
-  ["admin", "noscript", "loading", "stale"],
-  [
+const secretSettings = new Set(["MASTERAUTH", "MASTERUSER", "REQUIREPASS", "TLS-KEY-FILE-PASS"]);
+
+function redactSettings(args: Args): Args {
+  return args.map((arg, at) =>
+    at > 1 && secretSettings.has(optionOf(args[at - 1])) ? redacted : arg,
+  );
+}
+
+export const configCommand: SessionCommand = defineSessionCommand("server", {
+  name: "config",
+  flags: ["admin", "noscript", "loading", "stale"],
+  redact: redactSettings,
+  subcommands: [
     {
       name: "get",
       arity: -3,
+      traits: ["report"],
       usage: "<pattern> ...",
       doc: "Return the settings that match, with their values.",
       execute: (_session, patterns, { settings }) =>
@@ -62,6 +82,7 @@ const configCommand = container(
     {
       name: "set",
       arity: -4,
+      tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
       usage: "<setting> <value> ...",
       doc: "Change settings: maxmemory and its policy for the cluster, others until this member stops.",
       execute: setSettings,
@@ -69,6 +90,7 @@ const configCommand = container(
     {
       name: "resetstat",
       arity: 2,
+      tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
       doc: "Begin to count anew what INFO reports.",
       execute: (_session, _args, { statistics }) => {
         statistics.reset();
@@ -78,13 +100,14 @@ const configCommand = container(
     {
       name: "rewrite",
       arity: 2,
+      tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
       doc: "Refused: the settings of a member are its flags.",
       execute: () => {
         throw new ErrorReply("ERR The server is running without a config file");
       },
     },
   ],
-);
+});
 
 function time(
   _session: Session,
@@ -95,6 +118,12 @@ function time(
   const microseconds = Math.floor(performance.now() * 1_000) % 1_000;
   const second = Math.floor(nowMs / 1_000);
   return [utf8(String(second)), utf8(String((nowMs % 1_000) * 1_000 + microseconds))];
+}
+
+/** By the clock of the state, which is the same on all members. */
+function timeInScript({ surroundings: { keySpace, nowMs } }: ScriptClient): Reply {
+  const unixMs = toUnixMs(keySpace, nowMs);
+  return [utf8(String(Math.floor(unixMs / 1_000))), utf8(String((unixMs % 1_000) * 1_000))];
 }
 
 /** What was acknowledged is on the disks of a majority already. */
@@ -119,41 +148,43 @@ const refusals = [
 
 const noMigration = "ERR keys are brought over with quoratectl import --redis";
 
-export const serverCommands: readonly SessionCommand[] = [
-  configCommand,
+export const serverCommands: readonly SessionCommand[] = defineSessionCommands("server", [
   {
     name: "info",
     arity: -1,
-    group: "server",
     flags: ["loading", "stale"],
+    traits: ["report"],
+    categories: ["dangerous"],
+    tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+    inScript: infoInScript,
     execute: async (session, sections, services) =>
       new VerbatimReply(await information(session, sections.map(optionOf), services)),
   },
   {
     name: "time",
     arity: 1,
-    group: "server",
     flags: ["loading", "stale", "fast"],
+    tips: ["nondeterministic_output"],
+    inScript: timeInScript,
     execute: time,
   },
   {
     name: "lastsave",
     arity: 1,
-    group: "server",
     flags: ["loading", "stale", "fast"],
+    categories: ["admin", "dangerous"],
+    tips: ["nondeterministic_output"],
     execute: (_session, _args, { clock }) => Math.floor(clock.wallMs() / 1_000),
   },
   {
     name: "save",
     arity: 1,
-    group: "server",
     flags: ["admin", "noscript", "no_multi"],
     execute: saved("OK"),
   },
   {
     name: "bgsave",
     arity: -1,
-    group: "server",
     flags: ["admin", "noscript"],
     execute: (_session, args) => {
       if (args.length > 1 || args.some((arg) => optionOf(arg) !== "SCHEDULE")) {
@@ -165,33 +196,33 @@ export const serverCommands: readonly SessionCommand[] = [
   {
     name: "bgrewriteaof",
     arity: 1,
-    group: "server",
     flags: ["admin", "noscript"],
     execute: saved("Background append only file rewriting started"),
   },
   {
     name: "lolwut",
     arity: -1,
-    group: "server",
     flags: ["fast"],
+    traits: ["report"],
+    categories: ["read"],
     execute: () => new VerbatimReply("Quorate\n"),
   },
   {
     name: "monitor",
     arity: 1,
-    group: "server",
     flags: ["admin", "noscript", "loading", "stale"],
-    execute: (session, _args, { monitors }) => {
-      monitors.add(session);
+    refusalInTransaction: "ERR MONITOR isn't allowed for DENY BLOCKING client",
+    execute: (session, _args, { commands, monitors }) => {
+      monitors.add(session, () => session.access.mayAdminister(commands.named("monitor"), []));
       return "OK";
     },
   },
   ...refusals.map(
-    ([name, text]): SessionCommand => ({
+    ([name, text]): SessionCommandDefinition => ({
       name,
       arity: -1,
-      group: "server",
       flags: ["admin", "noscript", "no_multi"],
+      traits: ["refused"],
       execute: () => {
         throw new ErrorReply(text);
       },
@@ -200,26 +231,35 @@ export const serverCommands: readonly SessionCommand[] = [
   {
     name: "migrate",
     arity: -6,
-    group: "server",
     flags: ["movablekeys"],
+    traits: ["refused"],
+    categories: ["keyspace", "write", "dangerous"],
+    // Its password is that of another server.
+    redact: (args) => redactBehind(redactBehind(args, "AUTH2", 2), "AUTH", 1),
     execute: () => {
       throw new ErrorReply(noMigration);
     },
   },
-  container(
-    "module",
-    "server",
-    ["admin", "noscript"],
-    [
-      { name: "list", arity: 2, doc: "Return the modules: there are none.", execute: () => [] },
+  {
+    name: "module",
+    flags: ["admin", "noscript"],
+    subcommands: [
+      {
+        name: "list",
+        arity: 2,
+        tips: ["nondeterministic_output_order"],
+        doc: "Return the modules: there are none.",
+        execute: () => [],
+      },
       ...["load", "loadex", "unload"].map((name) => ({
         name,
         arity: -3,
+        traits: ["refused"] as const,
         doc: "Refused.",
         execute: () => {
           throw new ErrorReply("ERR there are no modules here");
         },
       })),
     ],
-  ),
-];
+  },
+]);

@@ -1,21 +1,21 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. Commands on data are executed in one step of the log,
 // and messages published in it; all others are executed when it is done, and not if it is aborted.
 
-import type { Monitors } from "../session/monitors.ts";
-import type { SessionCommand } from "./command.ts";
-import type { Services } from "./services.ts";
-import { optionOf } from "../commands/arguments/arguments.ts";
-import { commands } from "../commands/index.ts";
-import { isPublishing } from "../commands/publishing.ts";
+import { keysAt } from "../commands/key-specs.ts";
+import { isPublishing, publishingCommandOf, usesShardChannels } from "../commands/publishing.ts";
 import type { CalledLine } from "../commands/scripts/called-commands.ts";
+import { calledCommand } from "../commands/spec.ts";
 import { errorReplyOf } from "../errors.ts";
-import type { DataCommand, Message } from "../executor/contract.ts";
 import { reachOf } from "../executor/command-cost.ts";
+import type { DataCommand, Message } from "../executor/contract.ts";
 import { type Answer, Pushes } from "../resp/answer.ts";
 import { ErrorReply, nullArray, type Reply } from "../resp/reply.ts";
 import { sizeOfReply } from "../resp/reply-size.ts";
 import { type CommandRecorder, ScriptCalls } from "../session/command-recorder.ts";
+import type { Monitors } from "../session/monitors.ts";
 import { type QueuedCommand, QueuedCommands, type Session } from "../session/session.ts";
+import { defineSessionCommands, type SessionCommand } from "./command.ts";
+import type { Services } from "./services.ts";
 
 type Parts = Pick<
   Services,
@@ -29,34 +29,13 @@ const sessionCommandsMsMax = 2_000;
 
 /** For reports beyond these limits. What has an effect is never left out. */
 const omitted = new ErrorReply("ERR too much work for one transaction: this report was left out");
-const reportingCommands: ReadonlySet<string> = new Set(
-  "command info lolwut memory pubsub role sentinel".split(" "),
-);
-const withSubcommands: ReadonlySet<string> = new Set(
-  "acl client cluster config debug latency slowlog".split(" "),
-);
-const reportingSubcommands: ReadonlySet<string> = new Set(
-  (
-    "CAT DOCTOR DRYRUN GENPASS GET GETNAME GETUSER GRAPH HELP HISTOGRAM HISTORY INFO LATEST LINKS " +
-    "LIST LOG NODES PROTOCOL SHARDS SLOTS TRACKINGINFO USERS"
-  ).split(" "),
-);
 
-function isReport({ name, args }: QueuedCommand): boolean {
-  const isReset = optionOf(args[1]) === "RESET" && name === "acl";
-  return (
-    reportingCommands.has(name) ||
-    (withSubcommands.has(name) && reportingSubcommands.has(optionOf(args[0])) && !isReset)
-  );
+function isReport({ spec, args }: QueuedCommand): boolean {
+  const { traits, hasEffect } = calledCommand(spec as SessionCommand, args);
+  return traits.includes("report") && hasEffect?.(args) !== true;
 }
 
 const aborted = "EXECABORT Transaction discarded because of previous errors.";
-
-/** Redis queues these, and refuses them when their turn comes. */
-const refusals: ReadonlyMap<string, string> = new Map([
-  ["monitor", "ERR MONITOR isn't allowed for DENY BLOCKING client"],
-  ["ssubscribe", "ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client"],
-]);
 
 interface Published {
   readonly message: Message;
@@ -73,18 +52,18 @@ function messagesOf(
   let isBehindScript = false;
   for (const queued of all) {
     if (queued.execute === undefined) {
-      isBehindScript ||= commands.get(queued.name)?.group === "scripting";
+      isBehindScript ||= queued.spec.group === "scripting";
       continue;
     }
-    const { name } = queued;
-    if (name.endsWith("subscribe")) {
-      break;
-    }
-    if (isPublishing(name)) {
+    const { spec } = queued;
+    if (spec.channels !== undefined) {
+      if (!isPublishing(spec)) {
+        break;
+      }
       const [channel, text] = queued.args as [Uint8Array, Uint8Array];
-      const given: Message = { channel, text, isSharded: name === "spublish" };
+      const given: Message = { channel, text, isSharded: usesShardChannels(spec) };
       messages.set(queued, {
-        message: session.access.checked(given, name, queued.args),
+        message: session.access.checked(given, spec, queued.args),
         isBehindScript,
       });
     }
@@ -109,14 +88,17 @@ export function takeTransaction(
   let leftBytes = admission.requestBytesMax / 4;
   for (const queued of transaction.commands) {
     const inTransaction = taken.length === 0 ? "first" : "further";
-    const { name, args } = queued;
+    const { spec, name, args } = queued;
     const command: DataCommand = { databaseIndex, name, args, touches, requester, inTransaction };
-    leftBytes -= reachOf(command);
-    if (leftBytes < 0 || (queued.execute !== undefined && !isPublishing(name))) {
+    if (queued.execute !== undefined && !isPublishing(spec)) {
       return undefined;
     }
-    session.runsScripts ||= commands.get(name)?.group === "scripting";
-    taken.push(session.access.checked(command, name, args, session.access.acl));
+    leftBytes -= reachOf(command);
+    if (leftBytes < 0) {
+      return undefined;
+    }
+    session.runsScripts ||= spec.group === "scripting";
+    taken.push(session.access.checked(command, spec, args, session.access.acl));
   }
   if (taken.length === 0) {
     return undefined;
@@ -162,12 +144,12 @@ async function planOf(
   const published = messagesOf(session, transaction);
   for (const queued of transaction.commands) {
     const { databaseIndex, touches, link: requester } = session;
-    const { name, args } = queued;
+    const { spec, name, args } = queued;
     const command: DataCommand = { databaseIndex, name, args, touches, requester };
     lines.push(command);
     if (queued.execute === undefined || published.get(queued)?.isBehindScript === true) {
-      onData.push(session.access.checked(command, name, args));
-    } else if (name === "select") {
+      onData.push(session.access.checked(command, spec, args));
+    } else if (spec.traits.includes("selectsDatabase")) {
       chosen.set(queued, await run(session, queued, recorder));
     }
   }
@@ -229,7 +211,7 @@ async function execute(
     recorder.answered(session, queued, count, elapsedMs);
     chosen.set(queued, count);
   }
-  const ofData = replies.filter((_, at) => !isPublishing(onData[at]?.name));
+  const ofData = replies.filter((_, at) => !publishingCommandOf((onData[at] as DataCommand).name));
   const all = await repliesOf(session, transaction, ofData, chosen, elapsedMs, parts);
   recorder.calledByScripts(session, calls);
   return all;
@@ -281,13 +263,13 @@ async function run(
   recorder: CommandRecorder,
 ): Promise<Answer> {
   const sinceMs = performance.now();
-  const { name, args } = queued;
-  const refusal = refusals.get(name);
+  const { spec, name, args } = queued;
+  const refusal = (spec as SessionCommand).refusalInTransaction;
   let answer: Answer;
   try {
     // AUTH or ACL SETUSER may stand before it.
     answer =
-      session.access.acl?.denialOf(name, args) ??
+      session.access.acl?.denialOf(spec, args) ??
       (refusal === undefined ? await queued.execute?.() : new ErrorReply(refusal));
   } catch (error) {
     answer = errorReplyOf(error);
@@ -297,66 +279,70 @@ async function run(
   return answer;
 }
 
-export const transactionCommands: readonly SessionCommand[] = [
-  {
-    name: "multi",
-    arity: 1,
-    group: "transactions",
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    execute: (session) => {
-      if (session.transaction !== undefined) {
-        throw new ErrorReply("ERR MULTI calls can not be nested");
-      }
-      session.transaction = new QueuedCommands();
-      return "OK";
+export const transactionCommands: readonly SessionCommand[] = defineSessionCommands(
+  "transactions",
+  [
+    {
+      name: "multi",
+      arity: 1,
+      flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+      traits: ["notQueued", "independent", "notRateLimited"],
+      execute: (session) => {
+        if (session.transaction !== undefined) {
+          throw new ErrorReply("ERR MULTI calls can not be nested");
+        }
+        session.transaction = new QueuedCommands();
+        return "OK";
+      },
     },
-  },
-  {
-    name: "exec",
-    arity: 1,
-    group: "transactions",
-    flags: ["noscript", "loading", "stale"],
-    execute,
-  },
-  {
-    name: "discard",
-    arity: 1,
-    group: "transactions",
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    execute: (session) => {
-      if (session.transaction === undefined) {
-        throw new ErrorReply("ERR DISCARD without MULTI");
-      }
-      session.transaction = undefined;
-      session.watched.clear();
-      return "OK";
+    {
+      name: "exec",
+      arity: 1,
+      flags: ["noscript", "loading", "stale"],
+      traits: ["notQueued", "executesQueue"],
+      execute,
     },
-  },
-  {
-    name: "watch",
-    arity: -2,
-    group: "transactions",
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    keys: [1, -1, 1],
-    execute: async (session, keys, { executor }) => {
-      if (session.transaction !== undefined) {
-        throw new ErrorReply("ERR WATCH inside MULTI is not allowed");
-      }
-      const { caller, databaseIndex, watched } = session;
-      await watched.add(databaseIndex, keys, (unseen, onLook) =>
-        executor.transactions.watch(caller, databaseIndex, unseen, onLook),
-      );
-      return "OK";
+    {
+      name: "discard",
+      arity: 1,
+      flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+      traits: ["notQueued", "independent", "notRateLimited"],
+      execute: (session) => {
+        if (session.transaction === undefined) {
+          throw new ErrorReply("ERR DISCARD without MULTI");
+        }
+        session.transaction = undefined;
+        session.watched.clear();
+        return "OK";
+      },
     },
-  },
-  {
-    name: "unwatch",
-    arity: 1,
-    group: "transactions",
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    execute: (session) => {
-      session.watched.clear();
-      return "OK";
+    {
+      name: "watch",
+      arity: -2,
+      flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+
+      traits: ["notQueued", "notRateLimited"],
+      keys: [keysAt(1, -1, "RO")],
+      execute: async (session, keys, { executor }) => {
+        if (session.transaction !== undefined) {
+          throw new ErrorReply("ERR WATCH inside MULTI is not allowed");
+        }
+        const { caller, databaseIndex, watched } = session;
+        await watched.add(databaseIndex, keys, (unseen, onLook) =>
+          executor.transactions.watch(caller, databaseIndex, unseen, onLook),
+        );
+        return "OK";
+      },
     },
-  },
-];
+    {
+      name: "unwatch",
+      arity: 1,
+      flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+      traits: ["independent", "notRateLimited"],
+      execute: (session) => {
+        session.watched.clear();
+        return "OK";
+      },
+    },
+  ],
+);

@@ -12,13 +12,11 @@ import { system, utf8 } from "../../../base/index.ts";
 import { anyHash, discardOf, hashOf } from "../../../state/keyspace/index.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
 import type { Popped } from "../commands/blocking/turns.ts";
-import { isLeftEnd } from "../commands/lists/lists.ts";
+import { loggedCommands } from "../commands/index.ts";
 import { errorReplyOf } from "../errors.ts";
 import type { Changes, CommandRunner, DataCommand, WaitQueueLog } from "../executor/contract.ts";
-import { doubleBytes } from "../resp/doubles.ts";
-import { type DoubleReply, ErrorReply, type Reply } from "../resp/reply.ts";
+import { ErrorReply, type Reply } from "../resp/reply.ts";
 
-type Scored = readonly [member: Uint8Array, score: DoubleReply];
 /** The name of a command that adds an element, and its arguments behind the key. */
 type Addition = readonly Uint8Array[];
 
@@ -27,31 +25,10 @@ const keysMax = 32;
 
 const text = (value: number | string): Uint8Array => utf8(String(value));
 
-function push(element: Uint8Array, isLeft: boolean): Addition {
-  return [text(isLeft ? "lpush" : "rpush"), element];
-}
-
-/** A member that came back meanwhile keeps its score. */
-function add([member, { value }]: Scored): Addition {
-  return [text("zadd"), text("NX"), doubleBytes(value), member];
-}
-
 /** One for each element, the outermost first: together they may be too large for a request. */
-function additionsOf({ command: { name, args }, reply }: Popped): Addition[] {
-  const [, ...popped] = reply as readonly unknown[];
-  switch (name) {
-    case "blpop":
-    case "brpop":
-      return [push(popped[0] as Uint8Array, name === "blpop")];
-    case "blmpop": {
-      const isLeft = isLeftEnd(args[2 + Number(latin1(args[1] as Uint8Array))]);
-      return (popped[0] as readonly Uint8Array[]).map((element) => push(element, isLeft));
-    }
-    case "bzmpop":
-      return (popped[0] as readonly Scored[]).map(add);
-    default:
-      return [add(popped as unknown as Scored)];
-  }
+function additionsOf({ command: { name, args }, reply }: Popped): readonly Addition[] {
+  const [, ...popped] = reply as readonly Reply[];
+  return loggedCommands.get(name)?.putBack?.(args, popped) ?? [];
 }
 
 function isDiscarded({ command, key }: Popped, discarded: Pick<Set<number>, "has">): boolean {

@@ -1,5 +1,7 @@
 // Commands and events that bring elements somebody may wait for.
 
+import type { Command } from "../commands/command.ts";
+import { loggedCommands } from "../commands/index.ts";
 import type { DataCommand } from "../executor/contract.ts";
 
 export interface Supply {
@@ -10,41 +12,20 @@ export interface Supply {
   readonly count: number;
 }
 
-/** The type that the key gets, and the place of the key among the arguments. */
-const keysOf = new Map<string, readonly [type: "list" | "stream" | "zset", at: number]>([
-  ["lpush", ["list", 0]],
-  ["rpush", ["list", 0]],
-  ["lmove", ["list", 1]],
-  ["rpoplpush", ["list", 1]],
-  ["blmove", ["list", 1]],
-  ["brpoplpush", ["list", 1]],
-  ["lmovem", ["list", 1]],
-  ["blmovem", ["list", 1]],
-  ["zmove", ["zset", 1]],
-  ["bzmove", ["zset", 1]],
-  ["zmovemember", ["zset", 1]],
-  ["zadd", ["zset", 0]],
-  ["zincrby", ["zset", 0]],
-  ["xadd", ["stream", 0]],
-]);
-
-/** Of commands that bring several. */
-const wordsOfElements = new Map([
-  ["lpush", 1],
-  ["rpush", 1],
-  ["zadd", 2],
-]);
-
 /** Undefined for a command that brings nothing, or seldom. */
 export function supplyOf({ databaseIndex, name, args }: DataCommand): Supply | undefined {
-  const found = keysOf.get(name);
-  if (found === undefined) {
+  const command = loggedCommands.get(name) as Command;
+  const { supplies, group } = command;
+  if (supplies === undefined) {
     return undefined;
   }
-  const [type, at] = found;
-  const wordsEach = wordsOfElements.get(name);
-  const count = wordsEach === undefined ? 1 : Math.floor((args.length - 1) / wordsEach);
-  return { databaseIndex, key: args[at] as Uint8Array, type, count };
+  const type = group === "list" || group === "stream" ? group : "zset";
+  return {
+    databaseIndex,
+    key: args[command.keyPositions[1] - 1] as Uint8Array,
+    type,
+    count: supplies(args),
+  };
 }
 
 /** Events that take a key away, which only readers of a consumer group must hear of. */

@@ -7,21 +7,21 @@ import type { Work } from "../../../state/keyspace/index.ts";
 import { AclRules, type AclSelector, type AclUser } from "../../../wire/index.ts";
 import { Glob } from "../glob.ts";
 import { AclDenial, type MissingRight } from "./acl-denial.ts";
-import { latin1, latin1Bytes, optionOf } from "./arguments/arguments.ts";
-import { categoriesOf, fullNameOf } from "./categories.ts";
-import { commands } from "./index.ts";
-import { accessOf } from "./key-access.ts";
-import { keysOf } from "./rights.ts";
-import type { ScriptAcl } from "./scripts/script-runner.ts";
-import { patternOf } from "./keys/sort-options.ts";
-
-type Args = readonly Uint8Array[];
+import { type Args, latin1, latin1Bytes, optionOf } from "./arguments/arguments.ts";
+import type { Command, ScriptAcl } from "./command.ts";
+import { missingCommands } from "./missing-commands.ts";
+import {
+  calledCommand,
+  type Category,
+  channelsOf,
+  type CommandSpec,
+  keysWithFlags,
+} from "./spec.ts";
 
 /** Bits. What tells nothing of a value, as EXISTS, needs a pattern with either. */
 const reads = 1;
 const writes = 2;
 
-const alwaysPermitted = new Set(["auth", "hello", "quit", "reset"]);
 /** Of several selectors, the one that came furthest names what is missing. */
 const ranks = { command: 0, key: 1, channel: 2 } as const;
 const decodedMax = 256;
@@ -34,22 +34,26 @@ function neededFor(flags: string): number {
   return (flags.includes("access") ? reads : 0) | (/insert|update|delete/.test(flags) ? writes : 0);
 }
 
-function keysOfAny(name: string, fullName: string, args: Args): Args {
-  const command = commands.get(name);
-  if (command !== undefined) {
-    return keysOf(command, args);
-  }
-  if (fullName === "memory|usage") {
-    return args.slice(1, 2);
-  }
-  return name === "watch" ? args : [];
+/** Whether rules name its subcommands, and not just its first argument. */
+export function hasAclSubcommands(command: CommandSpec | undefined): boolean {
+  return command?.subcommands !== undefined && !command.traits.includes("opaqueSubcommands");
 }
 
-function channelsOf(name: string, args: Args): Args {
-  if (name === "publish" || name === "spublish") {
-    return args.slice(0, 1);
+/** What rules see of a call: the subcommand, also one that only Redis has, or else the command. */
+export function aclSubjectOf(
+  command: CommandSpec,
+  args: Args,
+): Pick<CommandSpec, "fullName" | "categories"> {
+  if (!hasAclSubcommands(command)) {
+    return command;
   }
-  return name === "subscribe" || name === "ssubscribe" || name === "psubscribe" ? args : [];
+  const called = calledCommand(command, args);
+  if (called !== command) {
+    return called;
+  }
+  const fullName = `${command.name}|${optionOf(args[0]).toLowerCase()}`;
+  const categories = missingCommands.get(fullName);
+  return categories === undefined ? command : { fullName, categories };
 }
 
 class Selector {
@@ -68,18 +72,21 @@ class Selector {
     this.#channels = rules.channels.map((rule) => globOf(rule.slice(1)));
   }
 
-  missingRight(name: string, args: Args, work: Work | undefined): MissingRight | undefined {
-    const fullName = fullNameOf(name, args);
-    const permitted = this.#permitted.get(fullName) ?? this.#decide(name, fullName);
+  missingRight(command: CommandSpec, args: Args, work: Work | undefined): MissingRight | undefined {
+    const { fullName, categories } = aclSubjectOf(command, args);
+    const permitted =
+      this.#permitted.get(fullName) ?? this.#decide(command.name, fullName, categories);
     if (permitted !== true && !permitted.includes(optionOf(args[0]).toLowerCase())) {
       return { reason: "command", name: utf8(fullName) };
     }
-    const key = this.#deniedKey(name, fullName, args, work);
+    const key = this.#deniedKey(command, args, work);
     if (key !== undefined) {
       return { reason: "key", name: key };
     }
-    const isPattern = name === "psubscribe";
-    const channel = channelsOf(name, args).find((each) => !this.hasChannel(each, isPattern, work));
+    const isPattern = command.channels?.kind === "patterns";
+    const channel = channelsOf(command, args).find(
+      (each) => !this.hasChannel(each, isPattern, work),
+    );
     return channel && { reason: "channel", name: channel };
   }
 
@@ -99,8 +106,8 @@ class Selector {
       : this.#channels.some((glob) => glob.matches(name, work));
   }
 
-  #decide(name: string, fullName: string): true | readonly string[] {
-    const categories = ["all", ...categoriesOf(fullName)].map((category) => `@${category}`);
+  #decide(name: string, fullName: string, own: readonly Category[]): true | readonly string[] {
+    const categories = ["all", ...own].map((category) => `@${category}`);
     const covering = new Set([name, fullName, ...categories]);
     const rules = this.#rules.commands;
     const last = rules.findLastIndex((rule) => covering.has(rule.slice(1)));
@@ -114,18 +121,20 @@ class Selector {
     return permitted;
   }
 
-  #deniedKey(name: string, fullName: string, args: Args, work?: Work): Uint8Array | undefined {
+  #deniedKey(
+    command: CommandSpec & Pick<Command, "keyPattern">,
+    args: Args,
+    work?: Work,
+  ): Uint8Array | undefined {
     const { keys } = this.#rules;
     if (keys[0] === "~*") {
       return undefined;
     }
-    const { first, others } = accessOf(name, fullName, args);
-    const denied = keysOfAny(name, fullName, args).find(
-      (key, at) => !this.hasKey(key, neededFor(at === 0 ? first : others), work),
-    );
-    // BY and GET may lead to any key.
-    const mustNameKeys = (name === "sort" || name === "sort_ro") && !keys.includes("%R~*");
-    return denied ?? (mustNameKeys ? patternOf(args) : undefined);
+    const [denied] =
+      keysWithFlags(command, args).find(
+        ([key, flags]) => !this.hasKey(key, neededFor(flags), work),
+      ) ?? [];
+    return denied ?? (keys.includes("%R~*") ? undefined : command.keyPattern?.(args));
   }
 }
 
@@ -161,16 +170,16 @@ export class Acl implements ScriptAcl {
     return this.#encoded;
   }
 
-  /** `name` is that of a command, in lower case. `work` is that of a script which calls it. */
-  missingRight(name: string, args: Args, work?: Work): MissingRight | undefined {
-    if (alwaysPermitted.has(name)) {
+  /** `work` is that of a script which calls it. */
+  missingRight(command: CommandSpec, args: Args, work?: Work): MissingRight | undefined {
+    if (command.flags.includes("no_auth")) {
       return undefined;
     }
     let furthest: MissingRight | undefined;
     let rankMax = -1;
     for (const selector of this.#selectors) {
       work?.read(1 + args.length, 0);
-      const missing = selector.missingRight(name, args, work);
+      const missing = selector.missingRight(command, args, work);
       if (missing === undefined) {
         return undefined;
       }
@@ -179,16 +188,16 @@ export class Acl implements ScriptAcl {
         [furthest, rankMax] = [missing, rank];
       }
     }
-    return furthest ?? { reason: "command", name: utf8(name) };
+    return furthest ?? { reason: "command", name: utf8(command.name) };
   }
 
-  denialOf(name: string, args: Args): AclDenial | undefined {
-    const missing = this.missingRight(name, args);
+  denialOf(command: CommandSpec, args: Args): AclDenial | undefined {
+    const missing = this.missingRight(command, args);
     return missing && new AclDenial("NOPERM", this.#rules.user, missing);
   }
 
-  denialInScript(name: string, args: Args, work: Work): AclDenial | undefined {
-    const missing = this.missingRight(name, args, work);
+  denialInScript(command: CommandSpec, args: Args, work: Work): AclDenial | undefined {
+    const missing = this.missingRight(command, args, work);
     return missing && new AclDenial("ERR ACL failure in script:", this.#rules.user, missing);
   }
 

@@ -5,11 +5,8 @@
 
 import { release03Level, utf8 } from "../../../base/index.ts";
 import { type KeySpace, transientDatabase } from "../../../state/keyspace/index.ts";
-import type { RedisTransaction } from "../../../wire/index.ts";
 import { latin1, optionOf, parseCount } from "./arguments/arguments.ts";
-import type { Command, CommandContext } from "./command.ts";
-import { dropDraftCommand } from "./collections/drafts.ts";
-import { storeScriptCommand } from "./scripts/scripts.ts";
+import { type Command, type CommandContext, defineCommand } from "./command.ts";
 
 /** `stopsReads` is 0 or 1. */
 export type PauseState = readonly [number: number, leftMs: number, stopsReads: number];
@@ -45,26 +42,13 @@ function clientPause(
   return pauseStateOf(keySpace, nowMs);
 }
 
-/** Only members send it. */
-export const clientPauseCommand: Command = {
+export const clientPauseCommand: Command = defineCommand("generic", {
   name: "clientpause",
   arity: -1,
-  group: "generic",
   flags: ["write"],
-  keys: [0, 0, 0],
+  traits: ["internal", "notPaused"],
+  keys: [],
   featureLevel: release03Level,
   writes: (args) => args.length > 0,
   execute: clientPause,
-};
-
-/** What members do for themselves. */
-const neverPaused: ReadonlySet<string> = new Set(
-  [clientPauseCommand, dropDraftCommand, storeScriptCommand].map(({ name }) => name),
-);
-
-export function isPausable({
-  commands,
-  messages,
-}: Pick<RedisTransaction, "commands" | "messages">): boolean {
-  return messages.length > 0 || commands.some(({ name }) => !neverPaused.has(name));
-}
+});

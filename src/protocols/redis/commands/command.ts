@@ -1,29 +1,32 @@
-// A command on data: what it is, and what it means. Every member executes a write on the same state
-// and must come to the same, so `execute` is a pure function of its arguments.
+// The definition of a command on data, and the context in which it is executed. Every member
+// executes a write on the same state and must come to the same result, so `execute` is a pure
+// function of its arguments.
+//
+// To add a command, give it an entry in the `defineCommands` of its family, with the `featureLevel`
+// of the coming release, and a test.
 
-import type { KeyRange } from "../../../state/mvcc/contract.ts";
+import type { Rights } from "../../../node/handle.ts";
 import type { CollectionType, Database, KeySpace, Work } from "../../../state/keyspace/index.ts";
-import type { Reply } from "../resp/reply.ts";
-import type { ScriptSurroundings } from "./scripts/script-runner.ts";
-import type { Deferring } from "./long-reads.ts";
-
-/** As COMMAND tells them, and ACL categories follow from them. */
-export type CommandFlag =
-  "write" | "readonly" | "denyoom" | "fast" | "movablekeys" | "noscript" | "blocking";
-
-export type CommandGroup =
-  | "generic"
-  | "string"
-  | "bitmap"
-  | "hash"
-  | "list"
-  | "set"
-  | "sortedset"
-  | "hyperloglog"
-  | "geo"
-  | "pubsub"
-  | "scripting"
-  | "stream";
+import type { KeyRange, PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { RedisMessage } from "../../../wire/index.ts";
+import type { ErrorReply } from "../resp/reply.ts";
+import { type Reply } from "../resp/reply.ts";
+import { type Args, latin1, optionOf } from "./arguments/arguments.ts";
+import type { KeyFlags } from "./key-specs.ts";
+import type { CalledCommands } from "./scripts/called-commands.ts";
+import type { MemberQueries } from "./scripts/member-queries.ts";
+import type { ScriptEngine } from "./scripts/script-engine.ts";
+import type { ScriptLoads } from "./scripts/script-loads.ts";
+import {
+  type CommandGroup,
+  type CommandSpec,
+  type ContainerMetadata,
+  keysWithFlags,
+  type Metadata,
+  parseSubcommand,
+  resolveCommand,
+  resolveContainer,
+} from "./spec.ts";
 
 /**
  * The classes of `notify-keyspace-events`: generic, string, list, set, hash, sorted set, stream,
@@ -126,58 +129,253 @@ export interface StoredResult {
   readonly copied?: Copied;
 }
 
-export interface Command {
-  /** In lower case. */
-  readonly name: string;
-  /** With the name; negative for "at least". */
-  readonly arity: number;
-  readonly group: CommandGroup;
-  readonly flags: readonly CommandFlag[];
+/** The data as it was when a command was executed. */
+export interface Moment {
+  readonly pinned: PinnedReader;
+  /** Executes another command in one step. Throws its error. */
+  run(name: string, args: readonly Uint8Array[]): ReadSteps<Reply>;
   /**
-   * Where the keys stand: the first, the last (negative from the end) and the step, with the name
-   * at 0. [0, 0, 0] for none. `keysOf` finds them where that cannot tell.
+   * Takes a step. `read` may be called several times, and must change nothing. Keys that it opens
+   * count as used if they are `"other"` than those of the command.
    */
-  readonly keys: readonly [first: number, last: number, step: number];
-  /** `args` as for `execute`. Must not throw for too few of them. */
-  readonly keysOf?: (args: readonly Uint8Array[]) => readonly Uint8Array[];
-  /** Versions below this level do not know it, and would stop at it in the log. */
-  readonly featureLevel?: number;
-  /** Their arities, by their names in upper case. */
-  readonly subcommands?: Readonly<Record<string, number>>;
+  read<T>(keys: "own" | "other", read: (context: CommandContext) => T): ReadSteps<T>;
+  /** Counts towards the bound of the command, which holds from the next pause on. */
+  readonly work: Work;
+}
+
+export interface LongRead {
+  readonly elementCount: number;
+  steps(moment: Moment): ReadSteps<Reply>;
+}
+
+export interface Deferring {
+  /** A command that looks at no more is executed in one step. */
+  readonly elementsAtOnceMax: number;
+  /** Returns a placeholder. The command returns it, and the result of `read` replaces it. */
+  defer(read: LongRead): Reply;
+}
+
+export type KeyRights = Pick<Rights, "read" | "write">;
+
+/** The rules of a user of ACL SETUSER. */
+export interface ScriptAcl {
+  denialInScript(
+    command: CommandSpec,
+    args: readonly Uint8Array[],
+    work: Work,
+  ): ErrorReply | undefined;
+}
+
+/** What scripts share with the commands before and after them. */
+export interface ScriptSurroundings {
+  readonly engine: ScriptEngine;
+  readonly loads: ScriptLoads;
+  readonly keySpace: KeySpace;
+  readonly nowMs: number;
+  readonly random: () => number;
+  readonly work: Work;
+  /** Of the caller; undefined where everything is permitted. */
+  readonly rights: KeyRights | undefined;
+  /** Takes the place of `rights`. */
+  readonly acl: ScriptAcl | undefined;
+  /** Of those that all members know. */
+  commandOf(name: string): Command | undefined;
+  connectionCommandOf(name: string): ConnectionCommandSpec | undefined;
+  /** The quota is reached: scripts do not add to the data, unless their flags allow it. */
+  readonly isFull: boolean;
+  /** The cluster has fewer followers than demanded: scripts do not write. */
+  readonly lacksFollowers: boolean;
+  /** Takes note of what scripts call. */
+  readonly called: CalledCommands;
+  publish(message: RedisMessage): void;
+  /** Takes the texts that a read would have stored, by their SHA-1. */
+  readonly unknownScripts: Map<string, Uint8Array>;
+  readonly queries: MemberQueries;
+  /** As the member of the client has counted them unasked; undefined if it has not. */
+  receiversOf(message: RedisMessage): number | undefined;
+  /** Hears how many steps each script, or loading a library, has taken. */
+  took(steps: number): void;
+  runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply;
+}
+
+/** Commands that a member sends in place of a client's. Each `yield` is answered with the reply. */
+export type Calls<Result> = Generator<
+  { readonly name: string; readonly args: Args },
+  Result,
+  Reply
+>;
+
+/**
+ * "lookup" counts as a hit or miss, and leaves the key as old as it is. "silentLookup" is the same
+ * without the event `keymiss`. "fetch" is a write that answers the value, and counts too.
+ */
+export type UseKind = "none" | "lookup" | "silentLookup" | "read" | "write" | "fetch";
+
+/**
+ * `args` as for the functions of `Metadata`; for those that execute, their number fits the arity.
+ */
+interface Behavior {
   /**
    * For a command with the flag "write" that changes something only with some options. Without them
-   * it is executed as a read, and costs no entry of the log.
+   * it is executed as a read, and costs no log entry.
    */
-  readonly writes?: (args: readonly Uint8Array[]) => boolean;
+  readonly writes?: (args: Args) => boolean;
+  /** For a command with the flag "denyoom" that may also free space: it runs at the quota then. */
+  readonly isTakenWhenFull?: (args: Args) => boolean;
   /**
-   * For a command with the flag "denyoom" that may also serve to make room: then it is executed at
-   * the quota too.
+   * The key ranges that a role needs, where these are not just its keys in the selected database.
    */
-  readonly isTakenWhenFull?: (args: readonly Uint8Array[]) => boolean;
+  readonly rangesOf?: (databaseIndex: number, args: Args) => readonly KeyRange[];
   /**
-   * For a command that waits. `execute` never does: it answers null when it finds nothing, and the
-   * client's member has it executed again when there may be something (blocking/turns.ts). Throws
-   * ErrorReply.
+   * Its first argument that leads to keys which it does not name. Its caller needs all keys then.
    */
-  readonly waits?: (args: readonly Uint8Array[]) => Wait | undefined;
+  readonly keyPattern?: (args: Args) => Uint8Array | undefined;
+  /** For statistics and eviction. "write" or "read" unless told. */
+  readonly keyUse?: UseKind | ((args: Args) => UseKind);
+  /** The keys of a write that count as hits or misses. Unless told, those with the flag RO. */
+  readonly sourceKeys?: (args: Args) => Args;
+  /** About how many records it may touch, beyond one for each argument. Batches are sized by it. */
+  readonly cost?: (args: Args) => number;
+  /** Whether later commands of its connection must wait until it is done. */
+  readonly endsBatch?: (args: Args) => boolean;
   /**
-   * What its caller needs the rights to, where that is not just its keys in the selected database.
-   * Must not throw.
+   * For a blocking command. `execute` never blocks: it answers null when it finds nothing, and the
+   * client's member has it executed again when there may be something. Throws ErrorReply.
    */
-  readonly rangesOf?: (databaseIndex: number, args: readonly Uint8Array[]) => readonly KeyRange[];
-  /** Whether it reads keys that its arguments do not name. */
-  readonly readsOthers?: (args: readonly Uint8Array[]) => boolean;
+  readonly waits?: (args: Args) => Wait | undefined;
+  /** About how many elements it adds to its last key, for which blocked clients may wait. */
+  readonly supplies?: (args: Args) => number;
   /**
-   * For a command that replaces a key by a collection: makes that in a read, to be stored in steps.
-   * Undefined where it would store something else, or nothing. Throws as `execute` does.
+   * For a blocking pop whose reply no client has received. `popped` follows the key in that reply.
+   * For each element, the outermost first: a command that adds it, and its arguments behind the
+   * key.
    */
-  readonly result?: (
-    context: CommandContext,
-    args: readonly Uint8Array[],
-  ) => StoredResult | undefined;
+  readonly putBack?: (args: Args, popped: readonly Reply[]) => readonly Args[];
   /**
-   * `args` are without the name; their number fits the arity. Throws ErrorReply before it changes
-   * anything, and WrongTypeError likewise. MissingRecords must pass through.
+   * Does the same by smaller commands, where it is too much work for one log entry (chunks.ts).
+   * Each takes up to `chunkMax` elements. Throws ErrorReply.
    */
-  execute(context: CommandContext, args: readonly Uint8Array[]): Reply;
+  readonly inChunks?: (args: Args, chunkMax: number) => Calls<Reply>;
+  /** The same by way of a staging key, which the caller names and drops. */
+  readonly inParts?: (args: Args, stagingName: Uint8Array, partBytesMax: number) => Calls<Reply>;
+  /**
+   * For a command that replaces a key by a collection: computes that in a read, to be stored in
+   * parts. Undefined where it would store something else, or nothing. Throws as `execute` does.
+   */
+  readonly result?: (context: CommandContext, args: Args) => StoredResult | undefined;
+  /**
+   * Throws ErrorReply before it changes anything, and WrongTypeError likewise. MissingRecords must
+   * pass through.
+   */
+  execute(context: CommandContext, args: Args): Reply;
+}
+
+/**
+ * Without `keys`, the first argument is a key that it reads ("RO access") or, with the flag
+ * "write", updates ("RW update"). The flag "blocking" follows from `waits`.
+ */
+export interface CommandDefinition extends Metadata, Behavior {}
+
+export interface Command extends CommandSpec, Behavior {
+  readonly subcommands?: ReadonlyMap<string, Command>;
+}
+
+export function defineCommand(group: CommandGroup, definition: CommandDefinition): Command {
+  const { flags = [], waits } = definition;
+  const command = resolveCommand<CommandDefinition>(group, {
+    keys: flags.includes("write") ? "RW update" : "RO access",
+    ...definition,
+    flags: waits === undefined ? flags : [...flags, "blocking"],
+  });
+  const { keys } = command;
+  const isSource = (keyFlags: KeyFlags): boolean => keyFlags.startsWith("RO");
+  const sourceKeys = (args: Args): Args =>
+    keysWithFlags(command, args).flatMap(([key, keyFlags]) => (isSource(keyFlags) ? [key] : []));
+  return {
+    // What a script calls counts by itself.
+    ...((group === "scripting" || keys.length === 0) && { keyUse: "none" }),
+    ...(keys.length > 1 && keys.some((spec) => isSource(spec.flags)) && { sourceKeys }),
+    ...command,
+  };
+}
+
+export function defineCommands(
+  group: CommandGroup,
+  definitions: readonly CommandDefinition[],
+): readonly Command[] {
+  return definitions.map((definition) => defineCommand(group, definition));
+}
+
+/** It has the flags "write" and "denyoom" if one of its subcommands has. */
+export function defineContainer(
+  group: CommandGroup,
+  metadata: ContainerMetadata & Pick<Behavior, "keyUse">,
+  definitions: readonly CommandDefinition[],
+): Command {
+  const container = resolveContainer(
+    group,
+    metadata,
+    definitions,
+    (help): Behavior => ({
+      execute: () => help,
+    }),
+  );
+  const { name, subcommands, keys } = container;
+  const flagsOf = ([chosen]: Args) => subcommands.get(optionOf(chosen))?.flags ?? [];
+  return {
+    ...(keys.length === 0 && { keyUse: "none" }),
+    ...container,
+    flags: [...new Set([...subcommands.values()].flatMap(({ flags }) => flags))],
+    writes: (args) => flagsOf(args).includes("write"),
+    isTakenWhenFull: (args) => !flagsOf(args).includes("denyoom"),
+    execute: (context, args) => parseSubcommand(name, subcommands, args).execute(context, args),
+  };
+}
+
+export function isWrite(command: Command, args: Args): boolean {
+  return command.flags.includes("write") && command.writes?.(args) !== false;
+}
+
+/** For `cost`: the count that a pop has behind its key. */
+export function countBehindKey(args: Args): number {
+  return costOfCount(args[1]);
+}
+
+/** For `cost`: the count behind the option COUNT or EXACTLY. */
+export function countOption(args: Args): number {
+  const at = args.findIndex((arg) => /^(?:COUNT|EXACTLY)$/.test(optionOf(arg)));
+  return at < 0 ? 0 : costOfCount(args[at + 1]);
+}
+
+function costOfCount(count: Uint8Array | undefined): number {
+  return count === undefined ? 0 : Math.max(0, Number(latin1(count)) || 0);
+}
+
+/** What a script has in place of a connection. */
+export interface ScriptClient {
+  readonly surroundings: ScriptSurroundings;
+  readonly isReadOnly: boolean;
+  databaseIndex: number;
+  /** Calls a command on data, which needs no ACL rule. */
+  call(name: string, args: Args): Reply;
+}
+
+/** A command on the connection or the member, as scripts see it. */
+export interface ConnectionCommandSpec extends CommandSpec {
+  /**
+   * Its body in scripts, which like that of a command on data must give the same on every member.
+   * `args` follow the name of a subcommand. Without it a script is refused the command, and rolled
+   * back unless that has the flag "noscript", since Redis would have executed it.
+   */
+  readonly inScript?: (client: ScriptClient, args: Args, usesReply: boolean) => Reply;
+  /** Scripts may give it no more arguments than these, although its arity is open. */
+  readonly scriptArgsMax?: number;
+  readonly subcommands?: ReadonlyMap<string, ConnectionCommandSpec>;
+}
+
+/** What scripts need from outside the deterministic core. Every member must have the same. */
+export interface ScriptRuntime {
+  readonly engine: ScriptEngine;
+  /** By name. */
+  readonly connectionCommands: ReadonlyMap<string, ConnectionCommandSpec>;
 }

@@ -1,7 +1,6 @@
 // Executes commands on the keys of one transaction or read, one after the other.
 
-import { NameMap } from "../name-map.ts";
-import { equalBytes, newestFeatureLevel } from "../../../base/index.ts";
+import { equalBytes, newestFeatureLevel, release03Level } from "../../../base/index.ts";
 import {
   Abort,
   databasesMax,
@@ -11,21 +10,32 @@ import {
   WrongTypeError,
 } from "../../../state/keyspace/index.ts";
 import type { RedisMessage, RedisTransaction } from "../../../wire/index.ts";
+import { NameMap } from "../name-map.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
-import { CalledCommands } from "./scripts/called-commands.ts";
-import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
-import { commandAt, loggedCommandAt } from "./index.ts";
-import { KeyUses, type UseKind } from "./key-uses.ts";
-import { abortAt, readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
-import type { Deferring, LongRead } from "./long-reads.ts";
-import { type Answered, MemberQueries, type Query } from "./scripts/member-queries.ts";
-import { channelKey, likelyChannels } from "./publishing.ts";
-import type { KeyRights } from "./rights.ts";
-import { type ScriptEngine } from "./scripts/script-engine.ts";
-import { ScriptLoads } from "./scripts/script-loads.ts";
-import type { ScriptSurroundings } from "./scripts/script-runner.ts";
-import { calledNameOf } from "./subcommands.ts";
 import { seededRandom } from "./collections/seeded-random.ts";
+import type {
+  Command,
+  CommandContext,
+  ConnectionCommandSpec,
+  Deferring,
+  EventClass,
+  KeyRights,
+  LongRead,
+  Notify,
+  ScriptRuntime,
+  ScriptSurroundings,
+  UseKind,
+} from "./command.ts";
+import { commandAt, loggedCommandAt } from "./index.ts";
+import { KeyUses } from "./key-uses.ts";
+import { abortAt, readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
+import { channelKey, likelyChannels } from "./publishing.ts";
+import { release02ConnectionCommand } from "./release-0-2/script-commands.ts";
+import { CalledCommands } from "./scripts/called-commands.ts";
+import { type Answered, MemberQueries, type Query } from "./scripts/member-queries.ts";
+import type { ScriptEngine } from "./scripts/script-engine.ts";
+import { ScriptLoads } from "./scripts/script-loads.ts";
+import { calledCommand } from "./spec.ts";
 
 export const wrongType: ErrorReply = new ErrorReply(
   "WRONGTYPE Operation against a key holding the wrong kind of value",
@@ -105,6 +115,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   deferred: DeferredRead[] | undefined;
   #commandCount = 0;
   readonly #sender: Sender;
+  readonly #connectionCommands: ScriptRuntime["connectionCommands"];
   /** Of the last command; the next one mostly finds the same. */
   #context: CommandContext | undefined;
   #called: CalledCommands | undefined;
@@ -124,7 +135,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     keySpace: KeySpace,
     nowMs: number,
     seed: number,
-    engine: ScriptEngine,
+    { engine, connectionCommands }: ScriptRuntime,
     sender: Sender = usualSender,
     {
       featureLevel = newestFeatureLevel,
@@ -150,11 +161,21 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.nowMs = nowMs;
     this.engine = engine.atLevel(featureLevel);
     this.#sender = sender;
+    this.#connectionCommands = connectionCommands;
     this.random = seededRandom(seed);
   }
 
   commandOf(name: string): Command | undefined {
     return commandAt(this.keySpace.work.featureLevel, name);
+  }
+
+  connectionCommandOf(name: string): ConnectionCommandSpec | undefined {
+    const { featureLevel } = this.work;
+    const command = this.#connectionCommands.get(name);
+    if (command === undefined || featureLevel < (command.featureLevel ?? 0)) {
+      return undefined;
+    }
+    return featureLevel < release03Level ? release02ConnectionCommand(command) : command;
   }
 
   #noteExpired(databaseIndex: number, key: Uint8Array): void {
@@ -338,7 +359,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       }
       abortAt(reply, this.work.featureLevel);
       if (isInScript) {
-        this.called.fail(calledNameOf(command, args), reply);
+        this.called.fail(calledCommand(command, args).fullName, reply);
       }
       return reply;
     } finally {

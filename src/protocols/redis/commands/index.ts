@@ -1,89 +1,77 @@
 // All commands on data, by name.
 
 import { release03Level } from "../../../base/index.ts";
-import { bitfieldCommands } from "./strings/bitfield.ts";
-import { bitmapCommands } from "./strings/bitmaps.ts";
-import { blockingCommands } from "./blocking/blocking.ts";
+import { returnCommands } from "./blocking/returns.ts";
 import { clientPauseCommand } from "./client-pause.ts";
-import type { Command } from "./command.ts";
 import { addToDraftCommand, dropDraftCommand, storeDraftCommand } from "./collections/drafts.ts";
-import { dumpCommands } from "./keys/dump.ts";
-import { elementScanCommands } from "./collections/element-scans.ts";
-import { functionCommands } from "./scripts/functions.ts";
+import type { Command } from "./command.ts";
 import { geoCommands } from "./geo/geo.ts";
+import { geoSearchCommands } from "./geo/search-commands.ts";
+import { fieldExpiryCommands } from "./hashes/expiry.ts";
 import { hashCommands } from "./hashes/hashes.ts";
 import { hyperLogLogCommands } from "./hyperloglog/hyperloglog.ts";
+import { dumpCommand } from "./keys/dump.ts";
+import { expiryCommands } from "./keys/expiry.ts";
 import { keyCommands } from "./keys/keys.ts";
-import { lcsCommand } from "./strings/lcs.ts";
+import { listingCommands } from "./keys/listing.ts";
+import { objectCommand } from "./keys/object.ts";
+import { restoreCommands } from "./keys/restore.ts";
+import { sortCommands } from "./keys/sort.ts";
+import { blockingListCommands } from "./lists/blocking.ts";
 import { listCommands } from "./lists/lists.ts";
 import { listMoveCommands } from "./lists/moves.ts";
-import { listInsertionCommand, listRemovalCommand } from "./lists/search.ts";
+import { listSearchCommands } from "./lists/search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { release02CommandsOf } from "./release-0-2/index.ts";
-import { restoreDraftCommand, restorePartCommand } from "./keys/restore-parts.ts";
-import { returnCommands } from "./blocking/returns.ts";
-import { scriptCommands, storeScriptCommand } from "./scripts/scripts.ts";
-import { setCommands } from "./sets/sets.ts";
+import { functionCommands } from "./scripts/functions.ts";
+import { scriptCommands } from "./scripts/scripts.ts";
+import { setAlgebraCommands } from "./sets/algebra.ts";
 import { setCountCommands } from "./sets/counts.ts";
-import { sortCommands } from "./keys/sort.ts";
-import { limitedRemovalCommand } from "./sorted-sets/by-range.ts";
-import { sortedSetCommands } from "./sorted-sets/sorted-sets.ts";
+import { setCommands } from "./sets/sets.ts";
+import { blockingSortedSetCommands } from "./sorted-sets/blocking.ts";
+import { rangeCommands } from "./sorted-sets/by-range.ts";
+import { combiningCommands } from "./sorted-sets/combined.ts";
 import { sortedSetMoveCommands } from "./sorted-sets/moves.ts";
+import { sampleCommands } from "./sorted-sets/sample.ts";
+import { sortedSetCommands } from "./sorted-sets/sorted-sets.ts";
+import { groupChunkCommands } from "./streams/chunked.ts";
+import { groupCommand } from "./streams/groups.ts";
+import { settingsCommand } from "./streams/idempotency.ts";
+import { infoCommand } from "./streams/info.ts";
+import { pendingCommands } from "./streams/pending.ts";
+import { readCommands } from "./streams/read.ts";
+import { releaseCommand } from "./streams/redelivery.ts";
+import { referenceCommands } from "./streams/references.ts";
+import { streamCommands } from "./streams/streams.ts";
+import { bitfieldCommands } from "./strings/bitfield.ts";
+import { bitmapCommands } from "./strings/bitmaps.ts";
 import { boundedCounterCommand } from "./strings/bounded.ts";
 import { conditionalStringCommands } from "./strings/conditional.ts";
-import { streamCommands } from "./streams/streams.ts";
-import { consumerRemovalCommand, pendingRemovalCommand } from "./streams/removal-steps.ts";
-import { stringCommands } from "./strings/strings.ts";
+import { lcsCommand } from "./strings/lcs.ts";
+import { getCommand, stringCommands } from "./strings/strings.ts";
 
-const families: readonly (readonly Command[])[] = [
-  bitfieldCommands,
-  bitmapCommands,
-  blockingCommands,
-  dumpCommands,
-  elementScanCommands,
-  functionCommands,
-  geoCommands,
-  hashCommands,
-  hyperLogLogCommands,
-  keyCommands,
-  [lcsCommand],
-  listCommands,
-  listMoveCommands,
-  scriptCommands,
-  setCommands,
-  setCountCommands,
-  sortCommands,
-  sortedSetCommands,
-  sortedSetMoveCommands,
-  [boundedCounterCommand],
-  conditionalStringCommands,
-  streamCommands,
-  stringCommands,
-];
-
-export const commands: ReadonlyMap<string, Command> = new Map(
-  families.flat().map((command) => [command.name, command]),
-);
-
-/** With those that only members send, or that are not on data but stand among these in the log. */
+/** With those that only members send. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(
   [
-    ...commands.values(),
-    ...publishingCommands,
-    clientPauseCommand,
-    storeScriptCommand,
-    limitedRemovalCommand,
-    listRemovalCommand,
-    pendingRemovalCommand,
-    consumerRemovalCommand,
-    listInsertionCommand,
-    addToDraftCommand,
-    storeDraftCommand,
-    dropDraftCommand,
-    ...returnCommands,
-    restorePartCommand,
-    restoreDraftCommand,
-  ].map((command) => [command.name, command]),
+    [getCommand, stringCommands, conditionalStringCommands, boundedCounterCommand, lcsCommand],
+    [bitmapCommands, bitfieldCommands, hyperLogLogCommands, hashCommands, fieldExpiryCommands],
+    [listCommands, listSearchCommands, listMoveCommands, blockingListCommands],
+    [setCommands, setAlgebraCommands, setCountCommands],
+    [sortedSetCommands, rangeCommands, combiningCommands, sampleCommands, sortedSetMoveCommands],
+    [blockingSortedSetCommands, geoCommands, geoSearchCommands],
+    [streamCommands, readCommands, groupCommand, groupChunkCommands, pendingCommands],
+    [referenceCommands, infoCommand, releaseCommand, settingsCommand],
+    [keyCommands, expiryCommands, listingCommands, objectCommand, sortCommands],
+    [dumpCommand, restoreCommands, addToDraftCommand, storeDraftCommand, dropDraftCommand],
+    [scriptCommands, functionCommands, publishingCommands, returnCommands, clientPauseCommand],
+  ]
+    .flat(2)
+    .map((command) => [command.name, command]),
+);
+
+/** Those that clients may send. */
+export const commands: ReadonlyMap<string, Command> = new Map(
+  loggedCommands.entries().filter(([, { traits }]) => !traits.includes("internal")),
 );
 
 const release02Commands = release02CommandsOf(loggedCommands);

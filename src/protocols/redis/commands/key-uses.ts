@@ -2,64 +2,11 @@
 // OBJECT IDLETIME, and for hits and misses. None of it is replicated state.
 
 import type { OnUse } from "../../../state/keyspace/index.ts";
-import { optionOf } from "./arguments/arguments.ts";
-import type { Command } from "./command.ts";
-import { withFlags } from "./key-access.ts";
-import { isWrite, keysOf } from "./rights.ts";
-
-/**
- * "lookup" counts as a hit or miss, and leaves the key as old as it is. "silentLookup" is the same
- * without the event `keymiss`. "fetch" is a write that answers the value, and counts too.
- */
-export type UseKind = "none" | "lookup" | "silentLookup" | "read" | "write" | "fetch";
-
-/** As in Redis. */
-const lookups: ReadonlySet<string> = new Set(
-  "exists type ttl pttl expiretime pexpiretime".split(" "),
-);
-
-/** Writes that may only read some of their keys. These count as hits or misses. */
-const writesWithSources: ReadonlySet<string> = new Set(
-  (
-    "bitfield bitop copy georadius georadiusbymember geosearchstore sdiffstore sinterstore sort " +
-    "sunionstore zdiffstore zinterstore zrangestore zunionstore pfmerge"
-  ).split(" "),
-);
+import { type Command, isWrite, type UseKind } from "./command.ts";
 
 export interface MissedKey {
   readonly key: Uint8Array;
   readonly databaseIndex: number;
-}
-
-function useKindOf(command: Command, args: readonly Uint8Array[]): UseKind {
-  // What a script calls counts by itself.
-  if (command.group === "scripting" || (command.keys[0] === 0 && command.keysOf === undefined)) {
-    return "none";
-  }
-  if (isWrite(command, args)) {
-    return fetches(command.name, args) ? "fetch" : "write";
-  }
-  if (command.name === "object") {
-    return "silentLookup";
-  }
-  return lookups.has(command.name) ? "lookup" : "read";
-}
-
-function fetches(name: string, args: readonly Uint8Array[]): boolean {
-  return name === "set"
-    ? args.length > 2 && args.some(isGetOption)
-    : name === "getex" || name === "getdel" || name === "getset";
-}
-
-function isGetOption(arg: Uint8Array, at: number): boolean {
-  return at > 1 && arg.length === 3 && optionOf(arg) === "GET";
-}
-
-function sourcesOf(command: Command, args: readonly Uint8Array[]): Set<Uint8Array> {
-  const keys = withFlags(command.name, args, keysOf(command, args));
-  // PFMERGE reads its target as it reads the others.
-  const read = keys.filter(([, flags]) => flags.includes("RO") || command.name === "pfmerge");
-  return new Set(read.map(([key]) => key));
 }
 
 export class KeyUses {
@@ -78,9 +25,9 @@ export class KeyUses {
   #sources: Set<Uint8Array> | undefined;
 
   begin(command: Command, args: readonly Uint8Array[]): void {
-    this.kind = useKindOf(command, args);
-    const hasSources = this.kind === "write" && writesWithSources.has(command.name);
-    this.#sources = hasSources ? sourcesOf(command, args) : undefined;
+    const { keyUse = isWrite(command, args) ? "write" : "read", sourceKeys } = command;
+    this.kind = typeof keyUse === "string" ? keyUse : keyUse(args);
+    this.#sources = sourceKeys && this.kind === "write" ? new Set(sourceKeys(args)) : undefined;
   }
 
   readonly add: OnUse = (hash, exists, key, databaseIndex) => {

@@ -3,12 +3,12 @@
 // data of the moment at which they were executed.
 
 import { copyBytes, finish, type Steps } from "../../../base/index.ts";
-import type { Visit, Work } from "../../../state/keyspace/index.ts";
-import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { Visit } from "../../../state/keyspace/index.ts";
+import type { ReadSteps } from "../../../state/mvcc/contract.ts";
 import { appendReply } from "../resp/append-reply.ts";
 import { BulkStrings } from "../resp/bulk-strings.ts";
 import { DoubleReply, type Reply } from "../resp/reply.ts";
-import type { Command, CommandContext } from "./command.ts";
+import type { Command, CommandContext, Moment } from "./command.ts";
 
 /** Keys or elements that a command names, in one step. */
 const sliceArgumentsMax = 1_024;
@@ -16,32 +16,6 @@ const sliceArgumentsMax = 1_024;
 const stepElements = 4_096;
 const stepBytes = 2 * 1024 * 1024;
 const copiedBytesMax = 1_024;
-
-/** The data as it was when a command was executed. */
-export interface Moment {
-  readonly pinned: PinnedReader;
-  /** Executes another command in one step. Throws its error. */
-  run(name: string, args: readonly Uint8Array[]): ReadSteps<Reply>;
-  /**
-   * Takes a step. `read` may be called several times, and must change nothing. Keys that it opens
-   * count as used if they are `"other"` than those of the command.
-   */
-  read<T>(keys: "own" | "other", read: (context: CommandContext) => T): ReadSteps<T>;
-  /** Counts towards the bound of the command, which holds from the next pause on. */
-  readonly work: Work;
-}
-
-export interface LongRead {
-  readonly elementCount: number;
-  steps(moment: Moment): ReadSteps<Reply>;
-}
-
-export interface Deferring {
-  /** A command that looks at no more is executed in one step. */
-  readonly elementsAtOnceMax: number;
-  /** Returns a placeholder. The command returns it, and the result of `read` replaces it. */
-  defer(read: LongRead): Reply;
-}
 
 /**
  * Makes the visits, at once if they are short and else in steps. `reply` is what they fill, or a

@@ -3,12 +3,9 @@
 
 import { totalLength } from "../../../base/index.ts";
 import type { RedisMessage } from "../../../wire/index.ts";
-import { latin1 } from "./arguments/arguments.ts";
-import type { Command } from "./command.ts";
-
-export function isPublishing(name: string | undefined): boolean {
-  return name === "publish" || name === "spublish";
-}
+import { type Args, latin1 } from "./arguments/arguments.ts";
+import { type Command, defineCommand, type ScriptSurroundings } from "./command.ts";
+import type { CommandSpec } from "./spec.ts";
 
 /** Tells channels apart, those of SPUBLISH from the others too. */
 export function channelKey({ channel, isSharded }: Omit<RedisMessage, "text">): string {
@@ -25,16 +22,49 @@ export function likelyChannels(args: readonly Uint8Array[], count: number): Uint
   return words.filter(({ length }) => length <= countedChannelBytesMax);
 }
 
-export const publishingCommands: readonly Command[] = ["publish", "spublish"].map((name) => ({
-  name,
-  arity: 3,
-  group: "pubsub",
-  flags: ["write"],
-  keys: [0, 0, 0],
-  execute({ scripts, work }, args) {
-    const [channel, text] = args as [Uint8Array, Uint8Array];
-    work.keep(1, totalLength(args));
-    scripts.publish({ channel, text, isSharded: name === "spublish" });
-    return 0;
-  },
-}));
+function definePublishing(name: string, isSharded: boolean): Command {
+  return defineCommand("pubsub", {
+    name,
+    arity: 3,
+    flags: ["write"],
+    traits: ["internal"],
+    keys: [],
+    channels: { use: "publish", kind: isSharded ? "shardChannels" : "channels" },
+    execute({ scripts }, args) {
+      publishAmongCommands(scripts, args, isSharded);
+      return 0;
+    },
+  });
+}
+
+/** `args` are the channel and the text. */
+export function publishAmongCommands(
+  surroundings: ScriptSurroundings,
+  args: Args,
+  isSharded: boolean,
+): RedisMessage {
+  const [channel, text] = args as [Uint8Array, Uint8Array];
+  const message = { channel, text, isSharded };
+  surroundings.work.keep(1, totalLength(args));
+  surroundings.publish(message);
+  return message;
+}
+
+/** The forms that the log has. Those for clients are derived from them. */
+export const publishingCommands: readonly Command[] = [
+  definePublishing("publish", false),
+  definePublishing("spublish", true),
+];
+
+/** Undefined for the name of another command. */
+export function publishingCommandOf(name: string): Command | undefined {
+  return publishingCommands.find((command) => command.name === name);
+}
+
+export function isPublishing({ channels }: CommandSpec): boolean {
+  return channels?.use === "publish";
+}
+
+export function usesShardChannels({ channels }: CommandSpec): boolean {
+  return channels?.kind === "shardChannels";
+}

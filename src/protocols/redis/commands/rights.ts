@@ -3,9 +3,10 @@
 // message is "redis-channel/c".
 
 import { type Caller, concatBytes, emptyBytes, utf8 } from "../../../base/index.ts";
-import type { KeyRange } from "../../../state/mvcc/contract.ts";
 import type { AuthReader, Rights } from "../../../node/handle.ts";
-import type { Command } from "./command.ts";
+import type { KeyRange } from "../../../state/mvcc/contract.ts";
+import { type Command, isWrite, type KeyRights } from "./command.ts";
+import { calledCommand, keysOf } from "./spec.ts";
 
 export const everything: KeyRange = { key: utf8("redis/"), rangeEnd: utf8("redis0") };
 
@@ -20,32 +21,8 @@ export function rangeOfChannel(channel: Uint8Array): KeyRange {
   return { key: concatBytes([utf8("redis-channel/"), channel]), rangeEnd: emptyBytes };
 }
 
-/** The keys among the arguments, which are without the command's name. */
-export function keysOf(
-  command: Pick<Command, "keys" | "keysOf">,
-  args: readonly Uint8Array[],
-): readonly Uint8Array[] {
-  if (command.keysOf !== undefined) {
-    return command.keysOf(args);
-  }
-  const [first, last, step] = command.keys;
-  const end = last < 0 ? args.length + last : last - 1;
-  return first === 0 ? [] : args.filter((_, at) => isKey(at, first - 1, end, step));
-}
-
-function isKey(at: number, first: number, last: number, step: number): boolean {
-  return at >= first && at <= last && (at - first) % step === 0;
-}
-
-export function isWrite(command: Command, args: readonly Uint8Array[]): boolean {
-  return command.flags.includes("write") && command.writes?.(args) !== false;
-}
-
 /** Some keys of a database; a command that names none may reach all of them. */
-export function rangesOfKeys(
-  databaseIndex: number,
-  keys: readonly Uint8Array[],
-): readonly KeyRange[] {
+function rangesOfKeys(databaseIndex: number, keys: readonly Uint8Array[]): readonly KeyRange[] {
   return keys.length === 0 ? [everything] : keys.map((key) => rangeOfKey(databaseIndex, key));
 }
 
@@ -55,13 +32,10 @@ export function rangesOf(
   databaseIndex: number,
   args: readonly Uint8Array[],
 ): readonly KeyRange[] {
-  if (command.rangesOf !== undefined) {
-    return command.rangesOf(databaseIndex, args);
-  }
-  return rangesOfKeys(databaseIndex, command.readsOthers?.(args) ? [] : keysOf(command, args));
+  const own = calledCommand(command, args).rangesOf?.(databaseIndex, args);
+  const reachesAll = command.keyPattern?.(args) !== undefined;
+  return own ?? rangesOfKeys(databaseIndex, reachesAll ? [] : keysOf(command, args));
 }
-
-export type KeyRights = Pick<Rights, "read" | "write">;
 
 /** As this member knows them now; not for an entry of the log. */
 export function rightsOf(auth: AuthReader, caller: Caller): KeyRights {
@@ -78,7 +52,7 @@ export function refusalOf(
   databaseIndex: number,
   args: readonly Uint8Array[],
 ): ReturnType<Rights["read"]> {
-  if (command.group === "pubsub") {
+  if (command.channels !== undefined) {
     return refusalOfMessages(caller, [{ channel: args[0] as Uint8Array }]);
   }
   const changesData = isWrite(command, args);

@@ -10,20 +10,20 @@ import { Abort, databasesMax, KeySpace, TooMuchWork } from "../../../state/keysp
 import { RedisTransaction, sharedWriter } from "../../../wire/index.ts";
 import type { Reply } from "../resp/reply.ts";
 import { Acl } from "./acl.ts";
-import { isPausable, type PauseState, pauseStateOf } from "./client-pause.ts";
-import type { Command } from "./command.ts";
-import type { CalledCommands } from "./scripts/called-commands.ts";
+import { type Popped, Turns } from "./blocking/turns.ts";
+import type { LineNews } from "./blocking/waiting-lines.ts";
+import { type PauseState, pauseStateOf } from "./client-pause.ts";
+import type { Command, ScriptRuntime } from "./command.ts";
 import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
-import { AbortingError } from "./limits.ts";
 import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
-import type { Query } from "./scripts/member-queries.ts";
+import { AbortingError } from "./limits.ts";
 import { runCommandsSeparately } from "./release-0-2/partial-transactions.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
 import { replyTo, runCommands } from "./run-commands.ts";
-import type { ScriptEngine } from "./scripts/script-engine.ts";
-import { type Popped, Turns } from "./blocking/turns.ts";
-import type { LineNews } from "./blocking/waiting-lines.ts";
+import type { CalledCommands } from "./scripts/called-commands.ts";
+import type { Query } from "./scripts/member-queries.ts";
+import { fitsArity } from "./spec.ts";
 import { areUnchanged } from "./watching.ts";
 
 /** About what an encoded command takes, and each of its arguments, beside their bytes. */
@@ -93,9 +93,8 @@ export class Paused extends RedisOutcome {
 
 const zero = (): number => 0;
 
-/** Every member must have the same engine for scripts. */
 export const redisTransactionWith = (
-  engine: ScriptEngine,
+  scripts: ScriptRuntime,
 ): Operation<RedisTransaction, RedisOutcome> => ({
   number: 1,
   name: "Redis",
@@ -131,7 +130,7 @@ export const redisTransactionWith = (
     }
     const acl = Acl.decode(request.aclRules);
     const limits = acl === undefined ? context : { acl, ...context };
-    const execution = new Execution(keySpace, nowMs, seed, engine, request, limits, uses);
+    const execution = new Execution(keySpace, nowMs, seed, scripts, request, limits, uses);
     const turns = Turns.of(request, keySpace, execution, first);
     const results = runUnlessGuessed(request, execution, turns, parts);
     if (results === undefined) {
@@ -153,6 +152,16 @@ export const redisTransactionWith = (
     return new RedisOutcome(replies, [], [], left.map(zero));
   },
 });
+
+export function isPausable({
+  commands,
+  messages,
+}: Pick<RedisTransaction, "commands" | "messages">): boolean {
+  return (
+    messages.length > 0 ||
+    commands.some(({ name }) => !loggedCommands.get(name)?.traits.includes("notPaused"))
+  );
+}
 
 /** Undefined when a script has gone on with a guess, so that nothing counts. */
 function runUnlessGuessed(
@@ -199,9 +208,8 @@ function decode(bytes: Uint8Array): RedisTransaction {
     throw new DecodeError("a client that waits without a command");
   }
   for (const { name, args } of sent) {
-    const arity = loggedCommands.get(name)?.arity;
-    const words = args.length + 1;
-    if (arity === undefined || (arity < 0 ? words < -arity : words !== arity)) {
+    const command = loggedCommands.get(name);
+    if (command === undefined || !fitsArity(command, args)) {
       throw new DecodeError(`a Redis command that is not known: ${JSON.stringify(name)}`);
     }
   }

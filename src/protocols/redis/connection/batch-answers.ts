@@ -2,14 +2,14 @@
 // others are still executed.
 
 import type { Services } from "../admin/services.ts";
-import { isPublishing } from "../commands/publishing.ts";
+import { publishingCommandOf, usesShardChannels } from "../commands/publishing.ts";
 import { AbortedTransaction, abortOf } from "../errors.ts";
 import type { DataCommand } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import type { ScriptCalls } from "../session/command-recorder.ts";
-import type { Batch, BatchTurn } from "./batch.ts";
 import type { Session } from "../session/session.ts";
+import type { Batch, BatchTurn } from "./batch.ts";
 import { recordTurn } from "./turn.ts";
 
 type Parts = Pick<Services, "recorder" | "subscriptions">;
@@ -117,9 +117,10 @@ export class BatchAnswers {
   #take(replyOf: (at: number) => Reply, elapsedMs: number): Reply {
     const command = this.#batch.commands[this.#answered] as DataCommand;
     let reply = replyOf(this.#answered++);
-    if (isPublishing(command.name) && !(reply instanceof ErrorReply)) {
+    const publishing = publishingCommandOf(command.name);
+    if (publishing !== undefined && !(reply instanceof ErrorReply)) {
       const channel = command.args[0] as Uint8Array;
-      const isSharded = command.name === "spublish";
+      const isSharded = usesShardChannels(publishing);
       reply = this.#parts.subscriptions.allReceivers({ channel, isSharded });
     }
     this.#parts.recorder.answered(this.#session, command, reply, elapsedMs);

@@ -7,12 +7,14 @@
 // place.
 
 import type { Services } from "../admin/services.ts";
+import { takeTransaction } from "../admin/transaction.ts";
+import type { Command } from "../commands/command.ts";
+import { loggedCommands } from "../commands/index.ts";
 import { errorReplyOf } from "../errors.ts";
-import type { DataCommand } from "../executor/contract.ts";
 import { recordsOf } from "../executor/command-cost.ts";
+import type { DataCommand } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
 import type { Session } from "../session/session.ts";
-import { takeTransaction } from "../admin/transaction.ts";
 import { Queuing, Refusal, type Turn } from "./turn.ts";
 
 /**
@@ -22,17 +24,7 @@ import { Queuing, Refusal, type Turn } from "./turn.ts";
 export const batchCommandsMax = 256;
 /** Beyond so many records the next commands wait, and others have their turn. */
 const batchRecordsMax = 4_096;
-/**
- * A dump of that size may have to be restored in steps, which is possible only while no later
- * command of its connection is on its way to the log.
- */
-const largeDumpBytesMin = 32 * 1024;
 const turnsMax = 1_024;
-
-/** They never wait, and neither depend on the commands before them nor change what these do. */
-const independent: ReadonlySet<string | undefined> = new Set(
-  "discard echo multi ping select unwatch wait".split(" "),
-);
 
 /** What is answered before the command at `at`, or in place of `count` commands from there on. */
 export interface BatchTurn {
@@ -79,11 +71,11 @@ export class Batch {
       return false;
     }
     const at = this.commands.length;
-    if (turn instanceof Queuing || independent.has(turn.name)) {
+    if (turn instanceof Queuing || turn.has("independent")) {
       this.#note({ turn, at, count: 0, answer: answerOf(turn) });
       return true;
     }
-    const queued = turn.name === "exec" ? takeTransaction(session, services) : undefined;
+    const queued = turn.has("executesQueue") ? takeTransaction(session, services) : undefined;
     if (queued !== undefined) {
       queued.forEach((command) => this.add(command));
       this.#note({ turn, at, count: queued.length, answer: undefined });
@@ -107,9 +99,9 @@ export class Batch {
   }
 }
 
-function weightOf(command: DataCommand): number {
-  const dump = command.name === "restore" ? command.args[2] : undefined;
-  return (dump?.length ?? 0) >= largeDumpBytesMin ? batchRecordsMax : recordsOf(command);
+function weightOf({ name, args }: DataCommand): number {
+  const command = loggedCommands.get(name) as Command;
+  return command.endsBatch?.(args) === true ? batchRecordsMax : recordsOf(command, args);
 }
 
 function answerOf({ execute }: Turn): Answer {

@@ -264,7 +264,7 @@ export class Connection implements Link, Holder {
         break;
       }
       if (decided instanceof Turn) {
-        const joined = batch ?? (decided.name === "exec" ? new Batch() : undefined);
+        const joined = batch ?? (decided.has("executesQueue") ? new Batch() : undefined);
         if (joined?.take(decided, this.#session, this.#context) === true) {
           batch = joined;
         } else {
@@ -373,7 +373,7 @@ export class Connection implements Link, Holder {
     const isStopped = isPausedTurn(turn, this.#session, pause);
     const execute = turn instanceof Waiting ? () => this.#hold(turn.execute) : turn.execute;
     this.#settle<Answer>(isStopped ? () => this.#afterPause(execute) : execute, answer, answer);
-    if (turn.name === "exec") {
+    if (turn.has("executesQueue")) {
       this.#holdMessages();
     }
   }
@@ -391,7 +391,7 @@ export class Connection implements Link, Holder {
     this.#answer(given);
     const { tracked, transaction } = this.#session;
     tracked?.end();
-    if (turn.name !== "client" && transaction === undefined) {
+    if (!turn.has("keepsCachingChoice") && transaction === undefined) {
       tracked?.forgetChoice();
     }
   }

@@ -2,29 +2,28 @@
 // error.
 
 import { fromUtf8, QuorateError, totalLength } from "../../../base/index.ts";
-import {
-  type CommandEntry,
-  type Context,
-  fitsArity,
-  notPermitted,
-  wrongArity,
-} from "../admin/command.ts";
-import { asksForUse, useOfKey } from "../admin/key-use.ts";
-import { isScriptDebug, refusalWithoutDebugger, scriptDebug } from "../admin/script-debugger.ts";
+import { type CommandEntry, type Context, notPermitted } from "../admin/command.ts";
+import { executeOnSession } from "../admin/execute.ts";
+import { refusedWithoutDebugger } from "../admin/script-debugger.ts";
 import type { Services } from "../admin/services.ts";
 import { arePlacesTooLarge } from "../commands/blocking/waiting-lines.ts";
 import type { Command } from "../commands/command.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
-import { calledNameOf, parseSubcommand } from "../commands/subcommands.ts";
+import {
+  calledCommand,
+  type CommandSpec,
+  fitsArity,
+  parseSubcommand,
+  wrongArity,
+} from "../commands/spec.ts";
 import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
 import type { DataCommand } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import { argumentOverheadBytes, type Request, requestBytesMax } from "../resp/request-parser.ts";
-import { waitWithinBudget } from "./blocking-budget.ts";
-import { executeOnSession } from "../admin/execute.ts";
 import type { Session } from "../session/session.ts";
+import { waitWithinBudget } from "./blocking-budget.ts";
 import { Queuing, RateRefusal, Refusal, Turn, Waiting } from "./turn.ts";
 
 /** Sent by browsers that were led to this port: the connection is closed without a word. */
@@ -33,79 +32,46 @@ const tooManyRequests = errorReplyOf(new QuorateError("tooManyRequests"));
 /** How much of a request an error repeats, bytes. */
 const quotedBytesMax = 128;
 
-const subscriberCommands = new Set([
-  "ping",
-  "subscribe",
-  "ssubscribe",
-  "unsubscribe",
-  "sunsubscribe",
-  "psubscribe",
-  "punsubscribe",
-  "quit",
-  "reset",
-]);
-
-const notQueued = new Set(["exec", "discard", "multi", "watch", "quit", "reset"]);
-
-/**
- * Taken also beyond the limit on requests. Clients send further commands without waiting for the
- * reply, and those would run outside their transaction, unguarded, or in another database.
- */
-const neverLimited = new Set([
-  "multi",
-  "discard",
-  "watch",
-  "unwatch",
-  "select",
-  "client|reply",
-  "reset",
-  "quit",
-]);
-
 export function dispatch(session: Session, request: Request, context: Context): DataCommand | Turn {
   const entry = context.commands.get(request.name);
-  session.lastCommand = entry?.name ?? "";
+  session.lastCommand = entry?.spec.name ?? "";
   const refusal =
     entry === undefined ? unknown(request) : refusalOf(session, entry, request, context);
   if (refusal !== undefined || entry === undefined) {
-    return refuse(session, request, entry?.name, refusal);
+    return refuse(session, request, entry?.spec, refusal);
   }
-  const { onData, onSession } = entry;
+  const { spec, onData, onSession, interceptor } = entry;
+  const { name, traits } = spec;
   const { transaction } = session;
   const { monitors } = context;
-  if (entry.name === "reset") {
-    // At once, so that the connection does not see this command.
+  if (traits.includes("endsMonitor")) {
     monitors.remove(session);
   }
   session.runsScripts ||= onData?.group === "scripting";
-  if (transaction !== undefined && !notQueued.has(entry.name)) {
-    return new Queuing(entry.name, () => queue(session, entry, request, context));
+  if (transaction !== undefined && !traits.includes("notQueued")) {
+    return new Queuing(spec, () => queue(session, entry, request, context));
   }
-  if (!monitors.isEmpty && entry.name !== "exec") {
-    const line = { databaseIndex: session.databaseIndex, name: entry.name, args: request.args };
+  if (!monitors.isEmpty && !traits.includes("executesQueue")) {
+    const line = { databaseIndex: session.databaseIndex, name, args: request.args };
     monitors.tell(session, line, request.name);
   }
-  if (onSession === undefined || isPublishing(entry.name)) {
+  if (onSession === undefined || isPublishing(spec)) {
     const sent: DataCommand = {
       databaseIndex: session.databaseIndex,
-      name: entry.name,
+      name,
       args: request.args,
       typedName: request.name,
       touches: session.touches,
       requester: session.link,
     };
-    const command = session.access.checked(sent, entry.name, request.args, session.access.acl);
-    if (asksForUse(command)) {
-      return new Turn(entry.name, () => useOfKey(session, command, context), command);
+    const command = session.access.checked(sent, spec, request.args, session.access.acl);
+    const intercepted = interceptor?.bodyFor(request.args);
+    if (intercepted !== undefined) {
+      return new Turn(spec, () => intercepted(session, command, context), command);
     }
-    if (isScriptDebug(entry.name, request.args)) {
-      return new Turn(entry.name, () => scriptDebug(session, request.args), command);
-    }
-    return onData?.waits === undefined
-      ? command
-      : turnOfWaiting(session, command, onData.waits, context);
+    return onData?.waits === undefined ? command : turnOfWaiting(session, command, onData, context);
   }
-  return new Turn(entry.name, () => executeOnSession(session, onSession, request.args, context), {
+  return new Turn(spec, () => executeOnSession(session, onSession, request.args, context), {
     args: request.args,
     typedName: request.name,
   });
@@ -115,26 +81,26 @@ export function dispatch(session: Session, request: Request, context: Context): 
 function turnOfWaiting(
   session: Session,
   command: DataCommand,
-  waits: NonNullable<Command["waits"]>,
+  spec: Command,
   context: Context,
 ): DataCommand | Turn {
   try {
-    const wait = waits(command.args);
+    const wait = spec.waits?.(command.args);
     if (wait !== undefined && arePlacesTooLarge(wait)) {
       throw tooLarge;
     }
     return wait === undefined
       ? command
-      : new Waiting(command.name, () => waitWithinBudget(session, command, wait, context), command);
+      : new Waiting(spec, () => waitWithinBudget(session, command, wait, context), command);
   } catch (error) {
-    return new Refusal(command.name, () => errorReplyOf(error));
+    return new Refusal(spec, () => errorReplyOf(error));
   }
 }
 
 function refuse(
   session: Session,
   { name }: Request,
-  known: string | undefined,
+  known: CommandSpec | undefined,
   refusal: ErrorReply | undefined,
 ): Turn {
   const Kind = refusal === tooManyRequests ? RateRefusal : Refusal;
@@ -142,7 +108,7 @@ function refuse(
     if (session.access.hasLostUser) {
       session.link.end();
     }
-    if (known === "exec" && refusal !== undefined) {
+    if (known?.traits.includes("executesQueue") === true && refusal !== undefined) {
       // Its client takes the transaction for ended, whatever the error.
       session.transaction = undefined;
       session.watched.clear();
@@ -165,9 +131,9 @@ function refusalOf(
   request: Request,
   { admission, clock, outage }: Pick<Services, "admission" | "clock" | "outage">,
 ): ErrorReply | undefined {
-  const { name, arity, subcommands, onSession } = entry;
-  const { link } = session;
-  if (!fitsArity(arity, request.args.length + 1) && !request.isTooLarge) {
+  const { spec, interceptor } = entry;
+  const { name, flags, subcommands } = spec;
+  if (!fitsArity(spec, request.args) && !request.isTooLarge) {
     return wrongArity(name);
   }
   if (request.isTooLarge) {
@@ -181,28 +147,25 @@ function refusalOf(
   const isCheckedNow =
     session.transaction !== undefined ||
     session.isSubscriber ||
-    (session.access.acl !== undefined && !isScriptDebug(name, request.args));
+    (session.access.acl !== undefined && interceptor?.bodyFor(request.args) === undefined);
   if (isCheckedNow && subcommands !== undefined && request.args.length > 0) {
     try {
-      parseSubcommand(name.toUpperCase(), request.args, subcommands);
+      parseSubcommand(name, subcommands, request.args);
     } catch (error) {
       return errorReplyOf(error);
     }
   }
-  if (onSession?.flags.includes("no_auth") !== true && !session.access.isLoggedIn) {
+  if (!flags.includes("no_auth") && !session.access.isLoggedIn) {
     return new ErrorReply(notLoggedIn);
   }
-  const denial = denialOf(session, name, request.args);
+  const denial = denialOf(session, spec, request.args);
   if (denial !== undefined) {
     return denial;
   }
-  if (
-    onSession?.flags.includes("admin") === true &&
-    !session.access.mayAdminister(name, request.args)
-  ) {
+  if (flags.includes("admin") && !session.access.mayAdminister(spec, request.args)) {
     return notPermitted(session, name);
   }
-  if (session.transaction !== undefined && onSession?.flags.includes("no_multi") === true) {
+  if (session.transaction !== undefined && flags.includes("no_multi")) {
     return new ErrorReply("ERR Command not allowed inside a transaction");
   }
   const { rates } = admission;
@@ -210,32 +173,48 @@ function refusalOf(
     try {
       rates.check(session.access.client, clock.monotonicMs());
     } catch {
-      if (!neverLimited.has(calledNameOf(entry, request.args))) {
+      if (!calledCommand(spec, request.args).traits.includes("notRateLimited")) {
         return tooManyRequests;
       }
     }
   }
-  if (link.protocolVersion === 2 && session.isSubscriber && !subscriberCommands.has(name)) {
+  return refusalInMode(session, entry, request.args, outage);
+}
+
+/** For a subscriber, after SCRIPT DEBUG, and in an outage. */
+function refusalInMode(
+  session: Session,
+  { spec, onSession }: CommandEntry,
+  args: Request["args"],
+  outage: Services["outage"],
+): ErrorReply | undefined {
+  const { traits } = spec;
+  const isRestricted = session.link.protocolVersion === 2 && session.isSubscriber;
+  if (isRestricted && !traits.includes("allowedWhileSubscribed")) {
     return new ErrorReply(
-      `ERR Can't execute '${calledNameOf(entry, request.args)}': only (P|S)SUBSCRIBE / ` +
+      `ERR Can't execute '${calledCommand(spec, args).fullName}': only (P|S)SUBSCRIBE / ` +
         "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
     );
   }
-  const isRefused = session.isSentAway && (onSession === undefined || isPublishing(name));
-  return (
-    (session.expectsDebugger ? refusalWithoutDebugger(name) : undefined) ??
-    (isRefused ? outage.refusal : undefined)
-  );
+  if (session.expectsDebugger && traits.includes("debuggable")) {
+    return refusedWithoutDebugger;
+  }
+  const isOnData = onSession === undefined || isPublishing(spec);
+  return session.isSentAway && isOnData ? outage.refusal : undefined;
 }
 
 /** By the rules of an ACL user. EXEC asks them again for what was queued. */
-function denialOf(session: Session, name: string, args: Request["args"]): ErrorReply | undefined {
+function denialOf(
+  session: Session,
+  spec: CommandSpec,
+  args: Request["args"],
+): ErrorReply | undefined {
   const { acl } = session.access;
   const { transaction } = session;
-  let denial = acl?.denialOf(name, args);
-  if (acl !== undefined && name === "exec") {
+  let denial = acl?.denialOf(spec, args);
+  if (acl !== undefined && spec.traits.includes("executesQueue")) {
     for (const queued of transaction?.commands ?? []) {
-      denial ??= acl.denialOf(queued.name, queued.args);
+      denial ??= acl.denialOf(queued.spec, queued.args);
     }
   }
   return denial;
@@ -255,7 +234,7 @@ function unknown({ name, args }: Request): ErrorReply {
 
 function queue(
   session: Session,
-  { name, onSession }: CommandEntry,
+  { spec, onSession }: CommandEntry,
   { args }: Request,
   context: Context,
 ): Answer {
@@ -277,6 +256,6 @@ function queue(
     );
   }
   const execute = onSession && (() => executeOnSession(session, onSession, args, context));
-  transaction.commands.push({ name, args, execute });
+  transaction.commands.push({ spec, name: spec.name, args, execute });
   return "QUEUED";
 }

@@ -1,5 +1,6 @@
 // What a connection does for a request that does not go to the executor as a data command.
 
+import { calledCommand, type CommandSpec, type Trait } from "../commands/spec.ts";
 import type { Answer } from "../resp/answer.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import type { CommandRecorder, SentCommand } from "../session/command-recorder.ts";
@@ -8,19 +9,27 @@ import type { Session } from "../session/session.ts";
 /** What is to be done for a request that is no command on data. */
 export class Turn {
   /** Undefined for a command that does not exist. */
+  readonly spec: CommandSpec | undefined;
   readonly name: string | undefined;
   readonly execute: () => Answer | Promise<Answer>;
   /** For what is recorded of it. */
   readonly sent: Omit<SentCommand, "name">;
 
   constructor(
-    name: string | undefined,
+    spec: CommandSpec | undefined,
     execute: () => Answer | Promise<Answer>,
     sent: Omit<SentCommand, "name"> = { args: [] },
   ) {
-    this.name = name;
+    this.spec = spec;
+    this.name = spec?.name;
     this.execute = execute;
     this.sent = sent;
+  }
+
+  /** Of the command or of its subcommand. */
+  has(trait: Trait): boolean {
+    const { spec, sent } = this;
+    return spec !== undefined && calledCommand(spec, sent.args).traits.includes(trait);
   }
 }
 

@@ -2,7 +2,9 @@
 // can wait for.
 
 import { totalLength } from "../../../base/index.ts";
-import { latin1, optionOf } from "../commands/arguments/arguments.ts";
+import type { Args } from "../commands/arguments/arguments.ts";
+import type { Command } from "../commands/command.ts";
+import { loggedCommands } from "../commands/index.ts";
 import type { DataCommand } from "./contract.ts";
 
 /** What a record counts: a command may bring its page into memory, and change it. */
@@ -17,33 +19,15 @@ const largeRequestWordsMax = 100_000;
 /** What a word takes in the log beside its bytes, at least. */
 const wordOverheadBytes = 2;
 
-/** Commands that take up to so many elements as their second argument says, or an option. */
-const takers = new Map<string, "second" | "option">([
-  ["lpop", "second"],
-  ["rpop", "second"],
-  ["spop", "second"],
-  ["zpopmin", "second"],
-  ["zpopmax", "second"],
-  ["lmpop", "option"],
-  ["zmpop", "option"],
-  ["lmovem", "option"],
-  ["zmove", "option"],
-  ["xautoclaim", "option"],
-  ["xreadgroup", "option"],
-]);
-
-const countOptions: ReadonlySet<string> = new Set(["COUNT", "EXACTLY"]);
-
 /** About so many records. */
-export function recordsOf({ name, args }: DataCommand): number {
-  const place = takers.get(name);
-  return args.length + (place === undefined ? 0 : countOf(args, place));
+export function recordsOf(command: Command, args: Args): number {
+  return args.length + (command.cost?.(args) ?? 0);
 }
 
 /** The same in bytes, with those of the command itself. */
 export function reachOf(command: DataCommand): number {
-  const { args } = command;
-  return args.reduce((sum, arg) => sum + arg.length, recordsOf(command) * recordBytes);
+  const { name, args } = command;
+  return totalLength(args) + recordsOf(loggedCommands.get(name) as Command, args) * recordBytes;
 }
 
 /**
@@ -66,11 +50,4 @@ export function hasTooManyWords(
     0,
   );
   return textBytes + words * wordOverheadBytes > requestBytesMax;
-}
-
-/** 0 for what is no count. */
-function countOf(args: readonly Uint8Array[], place: "second" | "option"): number {
-  const option = args.findIndex((arg) => countOptions.has(optionOf(arg)));
-  const count = place === "second" ? args[1] : option < 0 ? undefined : args[option + 1];
-  return count === undefined ? 0 : Math.max(0, Number(latin1(count)) || 0);
 }

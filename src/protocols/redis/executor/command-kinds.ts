@@ -1,8 +1,7 @@
 // What the way of a command through a member depends on.
 
-import type { Command } from "../commands/command.ts";
+import { type Command, isWrite } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
-import { isWrite } from "../commands/rights.ts";
 import type { DataCommand } from "./contract.ts";
 
 export function isJoined({ inTransaction }: DataCommand): boolean {
@@ -22,7 +21,9 @@ export function isAlwaysRead({ name }: DataCommand): boolean {
 
 export function isOfOneKey(commands: readonly DataCommand[]): boolean {
   const keys =
-    commands.length === 1 ? loggedCommands.get(commands[0]?.name as string)?.keys : undefined;
+    commands.length === 1
+      ? loggedCommands.get(commands[0]?.name as string)?.keyPositions
+      : undefined;
   return keys?.[0] === 1 && keys[1] === 1;
 }
 

@@ -3,14 +3,15 @@
 import type { Caller, Clock } from "../../../base/index.ts";
 import type { KeyRange, NodeHandle } from "../../../node/handle.ts";
 import type { Command } from "../commands/command.ts";
-import { rangesOf } from "../commands/rights.ts";
 import { loggedCommands } from "../commands/index.ts";
+import { rangesOf } from "../commands/rights.ts";
+import { getCommand } from "../commands/strings/strings.ts";
 import type { Reply } from "../resp/reply.ts";
 import { isOfOneKey, isScript } from "./command-kinds.ts";
 import type { DataCommand, OnExecuted } from "./contract.ts";
 import { firstDenialOf } from "./gate.ts";
-import { type Read, type Replies, runAll, type StateReads } from "./state-reads.ts";
 import type { ReadOnlyScripts } from "./read-only-scripts.ts";
+import { type Read, type Replies, runAll, type StateReads } from "./state-reads.ts";
 
 /** For the reads of one pipeline. More might be evicted again before it is used. */
 const prefetchedBytesMax = 16 * 1024 * 1024;
@@ -38,7 +39,7 @@ export class CommandReads {
   /** As `CommandRunner.replyAtOnce`. */
   replyAtOnce(caller: Caller, command: DataCommand): Reply | undefined {
     const { databaseIndex, name, args, touches, recheck } = command;
-    const isPlain = name === "get" && touches !== false && recheck?.() === undefined;
+    const isPlain = name === getCommand.name && touches !== false && recheck?.() === undefined;
     return isPlain ? this.#state.string(caller, databaseIndex, args[0] as Uint8Array) : undefined;
   }
 

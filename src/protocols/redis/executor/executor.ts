@@ -3,43 +3,42 @@
 import { type Clock, idToHex, release03Level, type Rng, system } from "../../../base/index.ts";
 import type { LargeReplies } from "../../../net/listener/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import { WaitQueueProposer } from "./wait-queue-proposer.ts";
-import type { ScriptEngine } from "../commands/scripts/script-engine.ts";
-import { Pause } from "./pause.ts";
-import { luaEngine } from "../scripting/engine.ts";
+import type { ScriptRuntime } from "../commands/command.ts";
+import { redisTransactionWith } from "../commands/transaction.ts";
+import { changeFeedOf } from "./change-feed.ts";
 import { ChunkedCommands } from "./chunked/chunked-commands.ts";
+import { LargeResults } from "./chunked/large-results.ts";
 import { changesData } from "./command-kinds.ts";
 import { CommandReads } from "./command-reads.ts";
 import { CommandRouter } from "./command-router.ts";
 import { CommandWrites } from "./command-writes.ts";
 import type { CommandRunner, Executor, ExecutorOptions } from "./contract.ts";
 import { Gate } from "./gate.ts";
-import { changeFeedOf } from "./change-feed.ts";
 import { keyspaceInfoOf } from "./keyspace-info.ts";
-import { LargeResults } from "./chunked/large-results.ts";
-import { Proposer } from "./proposer.ts";
 import { LookupRecorder } from "./lookup-recorder.ts";
-import { StateReads } from "./state-reads.ts";
+import { Pause } from "./pause.ts";
+import { Proposer } from "./proposer.ts";
 import { QueryAnswers } from "./query-answers.ts";
 import { ReadOnlyScripts } from "./read-only-scripts.ts";
+import { StateReads } from "./state-reads.ts";
 import { Transactions } from "./transactions.ts";
+import { WaitQueueProposer } from "./wait-queue-proposer.ts";
 
 export interface ExecutorLimits {
   /** Only requests of few arguments may be larger. */
   readonly requestBytesMax?: number;
   /** Without it no reply waits for memory. */
   readonly largeReplies?: LargeReplies;
-  /** Runs the scripts that only read. */
-  readonly scripts?: ScriptEngine | undefined;
 }
 
 export function createExecutor(
   node: NodeHandle,
   rng: Rng,
   clock: Pick<Clock, "soon" | "after" | "monotonicMs">,
+  scripts: ScriptRuntime,
   limits: ExecutorLimits = {},
 ): Executor {
-  const { requestBytesMax = Number.POSITIVE_INFINITY, largeReplies, scripts = luaEngine } = limits;
+  const { requestBytesMax = Number.POSITIVE_INFINITY, largeReplies } = limits;
   const options: ExecutorOptions = {
     streamNodeEntries: 0,
     streamNodeBytes: 0,
@@ -60,6 +59,7 @@ export function createExecutor(
   const answers = new QueryAnswers(requestBytesMax, () => node.status().safeFollowerCount);
   const proposer = new Proposer({
     node,
+    operation: redisTransactionWith(scripts),
     rng,
     requestBytesMax,
     memberStart,

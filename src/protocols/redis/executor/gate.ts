@@ -3,9 +3,9 @@
 
 import { type Caller, totalLength } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import type { Command } from "../commands/command.ts";
+import { type Command, isWrite } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
-import { isWrite, refusalOf, rightsOf } from "../commands/rights.ts";
+import { refusalOf, rightsOf } from "../commands/rights.ts";
 import { noFollowers, outOfMemory } from "../commands/scripts/script-runner.ts";
 import { abortedBy } from "../errors.ts";
 import { ErrorReply } from "../resp/reply.ts";

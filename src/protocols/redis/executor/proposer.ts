@@ -5,18 +5,17 @@ import { type Caller, emptyBytes, isSystem, QuorateError, type Rng } from "../..
 import type { ErrorResult, NodeHandle, OperationResult } from "../../../node/handle.ts";
 import { RedisTransaction, type RedisWaiter } from "../../../wire/index.ts";
 import { aclOf } from "../commands/acl.ts";
-import { isPausable } from "../commands/client-pause.ts";
-import { Paused, type RedisOutcome, Unanswered } from "../commands/transaction.ts";
-import type { Pause } from "./pause.ts";
+import type { redisTransactionWith } from "../commands/transaction.ts";
+import { isPausable, Paused, type RedisOutcome, Unanswered } from "../commands/transaction.ts";
 import { errorReplyOf } from "../errors.ts";
-import { countedWordsWith, scriptReceivers } from "./script-receivers.ts";
+import { hasTooManyWords } from "./command-cost.ts";
 import { isJoined, isScript } from "./command-kinds.ts";
 import type { DataCommand, ExecutorOptions, Message } from "./contract.ts";
 import { firstDenialOf, type Gate, noPermission } from "./gate.ts";
 import type { LookupRecorder } from "./lookup-recorder.ts";
-import { redisTransaction } from "./operation.ts";
+import type { Pause } from "./pause.ts";
 import type { QueryAnswers } from "./query-answers.ts";
-import { hasTooManyWords } from "./command-cost.ts";
+import { countedWordsWith, scriptReceivers } from "./script-receivers.ts";
 
 interface Request extends Partial<RedisTransaction> {
   readonly commands?: readonly DataCommand[];
@@ -29,6 +28,7 @@ type OnOutcome = (outcome: RedisOutcome) => void;
 
 interface Parts {
   readonly node: NodeHandle;
+  readonly operation: ReturnType<typeof redisTransactionWith>;
   readonly rng: Rng;
   readonly requestBytesMax: number;
   readonly memberStart: () => string;
@@ -180,7 +180,7 @@ export class Proposer {
         const acl = aclOf(node.auth, current.user);
         transaction.aclRules = acl && hasScripts ? acl.encoded : emptyBytes;
       }
-      return node.operations.execute(redisTransaction, transaction, current, tell, deadlineMs);
+      return node.operations.execute(this.#parts.operation, transaction, current, tell, deadlineMs);
     });
     return noted(outcomeOf(result));
   }

@@ -3,13 +3,14 @@
 
 import { system, totalLength } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
+import { loggedCommands } from "../commands/index.ts";
 import { MemberQueries, type Query } from "../commands/scripts/member-queries.ts";
 import { storeScriptCommand } from "../commands/scripts/scripts.ts";
 import { errorReplyOf } from "../errors.ts";
 import type { DataCommand } from "./contract.ts";
 import type { Proposer } from "./proposer.ts";
-import type { Read } from "./state-reads.ts";
 import { firstAttempt, type QueryAnswers } from "./query-answers.ts";
+import type { Read } from "./state-reads.ts";
 
 export class ReadOnlyScripts {
   readonly #node: Pick<NodeHandle, "dataQuota">;
@@ -72,5 +73,5 @@ export class ReadOnlyScripts {
 }
 
 function takesHashes({ name }: DataCommand): boolean {
-  return name === "evalsha_ro" || name === "script";
+  return loggedCommands.get(name)?.traits.includes("readsScriptCache") === true;
 }

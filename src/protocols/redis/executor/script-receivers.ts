@@ -3,14 +3,14 @@
 // counted that it is given, as keys or arguments. For others it must ask, and be sent again.
 
 import type { RedisCommand, RedisReceivers } from "../../../wire/index.ts";
+import type { Command } from "../commands/command.ts";
+import { loggedCommands } from "../commands/index.ts";
 import { channelKey, likelyChannels } from "../commands/publishing.ts";
 import type { Subscribers } from "./contract.ts";
 
 /** Of each call. Most scripts publish nothing, so this must cost little. */
 const wordsMax = 32;
 const patternMatchesMax = 1_024;
-
-const callers: ReadonlySet<string> = new Set(["eval", "evalsha", "fcall"]);
 
 /** Of each script, while so many patterns have subscribers. */
 export function countedWordsWith(patternCount: number): number {
@@ -39,5 +39,7 @@ export function scriptReceivers(
 }
 
 function wordsOf({ name, args }: RedisCommand, count: number): readonly Uint8Array[] {
-  return callers.has(name) ? likelyChannels(args, count) : [];
+  const command = loggedCommands.get(name) as Command;
+  const runsScript = command.group === "scripting" && command.keys.length > 0;
+  return runsScript && command.flags.includes("write") ? likelyChannels(args, count) : [];
 }

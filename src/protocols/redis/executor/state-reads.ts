@@ -11,11 +11,11 @@ import {
   notPlain,
 } from "../../../state/keyspace/index.ts";
 import { aclOf } from "../commands/acl.ts";
+import type { ScriptRuntime } from "../commands/command.ts";
 import { Execution, usualSender } from "../commands/execution.ts";
 import { KeyUses } from "../commands/key-uses.ts";
 import { exhausted } from "../commands/limits.ts";
 import { everything, rangeOfKey, rightsOf } from "../commands/rights.ts";
-import type { ScriptEngine } from "../commands/scripts/script-engine.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { sizeOfReply } from "../resp/reply-size.ts";
 import type { DataCommand, ExecutorOptions, OnExecuted, Requester } from "./contract.ts";
@@ -42,7 +42,7 @@ interface Parts {
   readonly node: Pick<NodeHandle, "auth" | "dataReads" | "features">;
   readonly options: Pick<ExecutorOptions, "elementsAtOnceMax">;
   readonly rng: Rng;
-  readonly scripts: ScriptEngine;
+  readonly scripts: ScriptRuntime;
   readonly lookups: LookupRecorder;
   readonly largeReplies?: LargeReplies | undefined;
 }
@@ -51,7 +51,7 @@ export class StateReads {
   readonly #node: Parts["node"];
   readonly #options: Parts["options"];
   readonly #rng: Rng;
-  readonly #scripts: ScriptEngine;
+  readonly #scripts: ScriptRuntime;
   readonly #lookups: LookupRecorder;
   readonly #places: KnownPlaces;
   readonly #large: LargeReplies | null;

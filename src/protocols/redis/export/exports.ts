@@ -6,6 +6,8 @@
 import { type Caller, type Clock, type Timer, utf8 } from "../../../base/index.ts";
 import type { DataReads, OpenRead } from "../../../node/handle.ts";
 import type { Acl } from "../commands/acl.ts";
+import type { Command } from "../commands/command.ts";
+import { commands } from "../commands/index.ts";
 import { everything } from "../commands/rights.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { FileExport } from "./file-export.ts";
@@ -115,7 +117,7 @@ export class Exports {
 
 /** An ACL user needs permission for the commands that would read the same. */
 function checkPermission({ acl }: Exporter, name: string, argument: Uint8Array): void {
-  const denial = acl?.denialOf(name, [argument]);
+  const denial = acl?.denialOf(commands.get(name) as Command, [argument]);
   if (denial !== undefined) {
     throw denial;
   }

@@ -22,7 +22,7 @@ interface Parts {
   readonly watches: WatchRegistry;
   readonly subscriptions: Pick<Subscriptions, "disconnectAll" | "forget">;
   readonly blocked: Pick<BlockedClients, "has" | "lose" | "unblock">;
-  readonly monitors: Pick<Monitors, "has" | "remove">;
+  readonly monitors: Pick<Monitors, "has" | "hasLostPermission" | "remove">;
   readonly exports: Pick<Exports, "end">;
   readonly pause: Pick<Pause, "clients">;
 }
@@ -104,7 +104,7 @@ export class Clients {
       if (
         access.isUserDeleted ||
         (access.isDenied && isListening) ||
-        (isMonitor && !access.mayAdminister("monitor", [])) ||
+        monitors.hasLostPermission(session) ||
         tracked?.hasLostKeys() === true ||
         !mayKeepSubscriptions(session)
       ) {

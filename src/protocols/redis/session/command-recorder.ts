@@ -1,17 +1,17 @@
 // Records each command for /metrics, INFO, SLOWLOG, LATENCY and ACL LOG.
 
 import type { Clock } from "../../../base/index.ts";
-import type { Monitors } from "./monitors.ts";
 import type { MissingRight } from "../commands/acl-denial.ts";
 import { commands } from "../commands/index.ts";
 import type { CalledCommands } from "../commands/scripts/called-commands.ts";
-import { calledNameOf } from "../commands/subcommands.ts";
+import { calledCommand, type CommandSpec, shownArguments } from "../commands/spec.ts";
 import type { OnExecuted } from "../executor/contract.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import type { CommandMetrics } from "../statistics/command-metrics.ts";
 import type { LatencyMonitor } from "../statistics/latency-monitor.ts";
 import type { SlowLog } from "../statistics/slow-log.ts";
 import type { Statistics } from "../statistics/statistics.ts";
+import type { Monitors } from "./monitors.ts";
 import type { Outage } from "./outage.ts";
 import type { Session } from "./session.ts";
 
@@ -30,6 +30,7 @@ export interface DenialListener {
 
 interface Parts {
   readonly clock: Pick<Clock, "wallMs">;
+  readonly specs: ReadonlyMap<string, CommandSpec>;
   readonly metrics: CommandMetrics;
   readonly statistics: Statistics;
   readonly slowLog: SlowLog;
@@ -123,15 +124,16 @@ export class CommandRecorder {
   }
 
   #recordSlow(session: Session, { name, args, typedName }: SentCommand, elapsedMs: number): void {
-    const { clock, slowLog, latency } = this.#parts;
+    const { clock, slowLog, latency, specs } = this.#parts;
+    const command = specs.get(name) as CommandSpec;
     const isBlocking = commands.get(name)?.flags.includes("blocking") === true;
     const workMs = isBlocking ? 0 : elapsedMs;
     // The commands of a transaction are recorded one by one.
-    if (name !== "exec" && slowLog.wants(name, workMs * 1_000)) {
+    if (!command.traits.includes("executesQueue") && slowLog.wants(name, workMs * 1_000)) {
       slowLog.add({
         name,
         typedName,
-        args,
+        args: shownArguments(command, args),
         seconds: Math.floor(clock.wallMs() / 1_000),
         microseconds: workMs * 1_000,
         address: session.link.address,
@@ -148,7 +150,7 @@ export class CommandRecorder {
 function countedNameOf({ lastCommand }: Session, { name, args }: SentCommand): string {
   const onData = commands.get(name);
   if (onData !== undefined) {
-    return calledNameOf(onData, args);
+    return calledCommand(onData, args).fullName;
   }
   return lastCommand.startsWith(name) && lastCommand[name.length] === "|" ? lastCommand : name;
 }

@@ -2,19 +2,22 @@
 // Those of a transaction are shown when it is executed.
 
 import { type Clock, utf8 } from "../../../base/index.ts";
-import { categoriesOf, fullNameOf } from "../commands/categories.ts";
+import { aclSubjectOf } from "../commands/acl.ts";
 import type { CalledLine } from "../commands/scripts/called-commands.ts";
+import { type CommandSpec, shownArguments } from "../commands/spec.ts";
 import type { Session } from "./session.ts";
-import { shownArguments } from "../statistics/shown-arguments.ts";
 
 /** Of an argument, bytes. */
 const shownBytesMax = 1_024;
 
 export class Monitors {
-  readonly #sessions = new Set<Session>();
+  /** Each with a check of whether it is still permitted. */
+  readonly #sessions = new Map<Session, () => boolean>();
   readonly #clock: Pick<Clock, "wallMs">;
+  readonly #specs: ReadonlyMap<string, CommandSpec>;
 
-  constructor(clock: Pick<Clock, "wallMs">) {
+  constructor(clock: Pick<Clock, "wallMs">, specs: ReadonlyMap<string, CommandSpec>) {
+    this.#specs = specs;
     this.#clock = clock;
   }
 
@@ -26,8 +29,12 @@ export class Monitors {
     return this.#sessions.has(session);
   }
 
-  add(session: Session): void {
-    this.#sessions.add(session);
+  add(session: Session, isPermitted: () => boolean): void {
+    this.#sessions.set(session, isPermitted);
+  }
+
+  hasLostPermission(session: Session): boolean {
+    return this.#sessions.get(session)?.() === false;
   }
 
   remove(session: Session): void {
@@ -37,8 +44,9 @@ export class Monitors {
   /** As in Redis, administration is not shown. `typedName` is as the client wrote it. */
   tell({ link }: Session, line: CalledLine, typedName: Uint8Array = utf8(line.name)): void {
     const { databaseIndex, name, args } = line;
-    if (!categoriesOf(fullNameOf(name, args)).includes("admin")) {
-      const words = [typedName, ...shownArguments(name, args)];
+    const command = this.#specs.get(name) as CommandSpec;
+    if (!aclSubjectOf(command, args).categories.includes("admin")) {
+      const words = [typedName, ...shownArguments(command, args)];
       this.#send(`${databaseIndex} ${link.address}`, words);
     }
   }
@@ -63,7 +71,7 @@ export class Monitors {
     const line = `+${seconds} [${origin}] ${words.map(quoted).join(" ")}\r\n`;
     // All monitors share it while they have not read it.
     const encoded = Buffer.from(line, "latin1");
-    for (const monitor of this.#sessions) {
+    for (const monitor of this.#sessions.keys()) {
       monitor.link.send(encoded);
     }
   }

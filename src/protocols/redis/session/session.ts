@@ -2,6 +2,7 @@
 
 import type { Caller } from "../../../base/index.ts";
 import type { ClientAccess, ClientOrigin } from "../acl/client-access.ts";
+import type { CommandSpec } from "../commands/spec.ts";
 import type { Requester } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
 import type { PushTarget } from "../resp/push-target.ts";
@@ -25,6 +26,7 @@ export interface Link extends ClientOrigin, PushTarget, Requester {
 export type ReplyMode = "on" | "off" | "skip";
 
 export interface QueuedCommand {
+  readonly spec: CommandSpec;
   readonly name: string;
   readonly args: readonly Uint8Array[];
   /** Undefined for a data command, which goes to the executor. */

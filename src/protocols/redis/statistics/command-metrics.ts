@@ -1,20 +1,11 @@
 // Counts commands by name, and logs those that took long.
 
-import type { MetricsRegistry } from "../../../base/index.ts";
 import { type RequestKind, RequestMetrics, type SlowRequests } from "../../../admission/index.ts";
-import { commands } from "../commands/index.ts";
+import type { MetricsRegistry } from "../../../base/index.ts";
 import { ErrorReply } from "../resp/reply.ts";
 
 const ok = "ok";
 const failed = "error";
-
-/** Their answers wait for something to happen. */
-export const waitingCommands: ReadonlySet<string> = new Set([
-  "debug",
-  ...[...commands.values()]
-    .filter(({ flags }) => flags.includes("blocking"))
-    .map(({ name }) => name),
-]);
 
 interface CommandKind {
   readonly requests: RequestKind;
@@ -25,12 +16,14 @@ interface CommandKind {
 export class CommandMetrics {
   readonly #metrics: RequestMetrics;
   readonly #slow: SlowRequests;
+  readonly #waitingCommands: ReadonlySet<string>;
   readonly #kinds = new Map<string, CommandKind>();
   /** Of the last command: mostly the next one is the same. */
   #lastName = "";
   #last: CommandKind | undefined;
 
-  constructor(registry: MetricsRegistry, slow: SlowRequests) {
+  constructor(registry: MetricsRegistry, slow: SlowRequests, waitingCommands: ReadonlySet<string>) {
+    this.#waitingCommands = waitingCommands;
     this.#slow = slow;
     this.#metrics = new RequestMetrics(registry, {
       labels: ["cmd"],
@@ -75,7 +68,7 @@ export class CommandMetrics {
   #find(name: string): CommandKind {
     let kind = this.#kinds.get(name);
     if (kind === undefined) {
-      const slowName = waitingCommands.has(name) ? undefined : `redis ${name}`;
+      const slowName = this.#waitingCommands.has(name) ? undefined : `redis ${name}`;
       kind = { requests: this.#metrics.kind(name), slowName };
       this.#kinds.set(name, kind);
     }

@@ -7,7 +7,6 @@
 
 import { type Clock, concatBytes, utf8 } from "../../../base/index.ts";
 import type { Reply } from "../resp/reply.ts";
-import { shownArguments } from "./shown-arguments.ts";
 
 const argumentsMax = 32;
 const argumentBytesMax = 128;
@@ -108,7 +107,7 @@ export class SlowLog {
 }
 
 function entryOf(id: number, { name, typedName, args, ...rest }: SlowCommand): Entry {
-  const all = [typedName ?? utf8(name), ...shownArguments(name, args)];
+  const all = [typedName ?? utf8(name), ...args];
   const shown = all.length > argumentsMax ? all.slice(0, argumentsMax - 1) : all;
   return {
     id,

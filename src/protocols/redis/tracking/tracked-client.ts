@@ -11,7 +11,7 @@ import type { ClientAccess } from "../acl/client-access.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
 import type { Command } from "../commands/command.ts";
 import { loggedCommands as known } from "../commands/index.ts";
-import { keysOf } from "../commands/rights.ts";
+import { keysOf } from "../commands/spec.ts";
 import type { Changes, DataCommand, OnExecuted } from "../executor/contract.ts";
 import type { PushTarget } from "../resp/push-target.ts";
 import { encodePush } from "../resp/reply-writer.ts";

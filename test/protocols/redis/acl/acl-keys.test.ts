@@ -13,10 +13,10 @@ it("denies a reader every command that writes to keys, and takes any arguments",
   const selectors = [{ keys: ["%R~*"], channels: [], commands: ["+@all"] }];
   const reader = new Acl({ user: "reader", selectors });
   const rng = new SeededRng(chosenSeed());
-  const neverDenied = [...commands.values()].filter(({ name }) => {
+  const neverDenied = [...commands.values()].filter((command) => {
     // redis.acl_check_cmd does not check their number.
     const draw = () => Array.from({ length: rng.below(10) }, () => utf8(pick(rng, words)));
-    const denials = Array.from({ length: 1_000 }, () => reader.missingRight(name, draw()));
+    const denials = Array.from({ length: 1_000 }, () => reader.missingRight(command, draw()));
     return denials.every((denial) => denial === undefined);
   });
   const writing = neverDenied.filter(({ flags }) => flags.includes("write"));

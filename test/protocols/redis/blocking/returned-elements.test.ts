@@ -6,10 +6,11 @@ import { BlockedClients } from "../../../../src/protocols/redis/blocking/blocked
 import type { Wait } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import { createExecutor } from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { healthyLink } from "../../../sim/devices/network.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
-import { type Plain, plain } from "../support/command-world.ts";
+import { plain, type Plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 const outageMs = 60_000;
@@ -23,7 +24,7 @@ async function start([fill, show]: readonly [string, string], line: string) {
   const { cluster } = redis;
   const follower = cluster.world.members.find((each) => each !== cluster.leader) as SimMember;
   const process = follower.process as SimProcess;
-  const data = createExecutor(follower.node as never, redis.rng, process.clock);
+  const data = createExecutor(follower.node as never, redis.rng, process.clock, scriptRuntime);
   const blocked = new BlockedClients(data, process.clock);
   const content = async (): Promise<unknown> => (await redis.run(cluster.leader, show))[0];
   await redis.run(follower, fill);

@@ -5,14 +5,15 @@ import { BlockedClients } from "../../../../src/protocols/redis/blocking/blocked
 import type { Wait } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import {
-  type DataCommand,
   createExecutor,
+  type DataCommand,
   type Executor,
 } from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
-import { type Plain, plain } from "../support/command-world.ts";
+import { plain, type Plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 export class WaitingCluster {
@@ -34,7 +35,7 @@ export class WaitingCluster {
     let blocked = this.#blocked.get(member);
     if (blocked === undefined) {
       const { clock } = member.process as SimProcess;
-      const data = createExecutor(member.node as never, this.redis.rng, clock);
+      const data = createExecutor(member.node as never, this.redis.rng, clock, scriptRuntime);
       blocked = new BlockedClients(data, clock);
       this.#blocked.set(member, blocked);
       this.#data.set(member, data);

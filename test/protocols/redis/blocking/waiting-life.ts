@@ -8,9 +8,10 @@ import type { Wait } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import { errorReplyOf } from "../../../../src/protocols/redis/errors.ts";
 import { createExecutor, type Executor } from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { ErrorReply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { pick } from "../../../sim/options.ts";
 import type { SimMember } from "../../../sim/member.ts";
+import { pick } from "../../../sim/options.ts";
 import type { SimProcess } from "../../../sim/process.ts";
 import { plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
@@ -76,7 +77,7 @@ export class WaitingLife {
       return;
     }
     if (!this.#doors.has(process)) {
-      const data = createExecutor(node as never, this.#rng, process.clock);
+      const data = createExecutor(node as never, this.#rng, process.clock, scriptRuntime);
       const blocked = new BlockedClients(data, process.clock);
       const door = { process, data, blocked, failedWaits: 0, hasGap: false };
       data.changes.subscribe(({ isGap = false }) => {

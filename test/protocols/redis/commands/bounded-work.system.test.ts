@@ -6,7 +6,8 @@ import { nobody, utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
 import { exhausted, tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { postponed } from "../../../../src/protocols/redis/commands/run-commands.ts";
-import { LuaEngine, luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
+import { scriptRuntime, scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
+import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { KeySpace, Work } from "../../../../src/state/keyspace/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
@@ -254,7 +255,7 @@ describe("the work of commands", () => {
     const engine = new LuaEngine();
     const count = (): number => {
       const keySpace = new KeySpace(world.store);
-      const execution = new Execution(keySpace, world.nowMs, 1, engine);
+      const execution = new Execution(keySpace, world.nowMs, 1, scriptRuntimeWith(engine));
       expect(execution.run(0, "fcall", [utf8("f"), utf8("0")])).toBe(1);
       return keySpace.work.steps;
     };
@@ -266,7 +267,7 @@ describe("the work of commands", () => {
     const key = utf8("a key that is long enough to count");
     const count = (second: Uint8Array): number => {
       const keySpace = new KeySpace(store);
-      const execution = new Execution(keySpace, nowMs, 1, luaEngine);
+      const execution = new Execution(keySpace, nowMs, 1, scriptRuntime);
       [key, second].forEach((each) => execution.run(0, "llen", [each]));
       return keySpace.work.steps;
     };

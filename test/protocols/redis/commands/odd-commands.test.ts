@@ -32,9 +32,10 @@ const waiting = new Set(["client pause", "debug sleep"]);
 const forms = sessionCommands
   .flatMap(
     ({ name, arity, subcommands }) =>
-      subcommands?.map((each) => ({ words: [name, each.name], arity: each.arity })) ?? [
-        { words: [name], arity },
-      ],
+      subcommands
+        ?.values()
+        .map((each) => ({ words: [name, each.name], arity: each.arity }))
+        .toArray() ?? [{ words: [name], arity }],
   )
   .filter(({ words }) => !waiting.has(words.join(" ")));
 

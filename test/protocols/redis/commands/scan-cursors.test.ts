@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { release03Level, utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
-import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
 
@@ -43,7 +43,7 @@ it.each([1, 100, 190])("goes on where the upgrade ends behind page %i", (pageCou
   for (let page = 0; page === 0 || cursor !== "0"; page++) {
     const limits = { clusterLevel: page < pageCount ? release03Level - 1 : release03Level };
     const keySpace = new KeySpace(world.store);
-    const execution = new Execution(keySpace, world.nowMs, 1, luaEngine, undefined, limits);
+    const execution = new Execution(keySpace, world.nowMs, 1, scriptRuntime, undefined, limits);
     const [next, keys] = plain(execution.run(0, "scan", [utf8(cursor)])) as [string, string[]];
     // Members of release 0.2 take a cursor for a whole hash.
     expect(Number(next) >= 2 ** 31).toBe(page < pageCount);

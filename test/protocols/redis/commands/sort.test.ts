@@ -1,8 +1,9 @@
 import { expect, it } from "vitest";
 import { utf8 } from "../../../../src/base/index.ts";
-import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
+import { type Command, isWrite } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
-import { isWrite, keysOf, rangesOf } from "../../../../src/protocols/redis/commands/rights.ts";
+import { rangesOf } from "../../../../src/protocols/redis/commands/rights.ts";
+import { keysOf } from "../../../../src/protocols/redis/commands/spec.ts";
 import { checkLines } from "../support/command-lines.ts";
 import { CommandWorld } from "../support/command-world.ts";
 

@@ -3,14 +3,14 @@
 
 import { expect, it } from "vitest";
 import { SeededRng } from "../../../../src/base/index.ts";
-import { allCategories } from "../../../../src/protocols/redis/commands/categories.ts";
+import { allCategories } from "../../../../src/protocols/redis/commands/spec.ts";
 import { startTestNode } from "../../../../src/testing/index.ts";
 import { portOf } from "../../../admission/secured-cluster.ts";
+import { pick } from "../../../sim/options.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { drawSequence } from "./compare.ts";
 import { type CommandLine, Connection } from "./connection.ts";
 import { isRedisInstalled, RedisServer } from "./redis-server.ts";
-import { pick } from "../../../sim/options.ts";
 
 const onSession = (
   "SELECT 0;SELECT 1;CONFIG GET a;CONFIG SET a b;CLIENT ID;CLIENT LIST;COMMAND;COMMAND COUNT;INFO;" +

@@ -1,11 +1,10 @@
 // Key specifications, flags, categories and tips in COMMAND. Clients route and cache by them.
 
 import { beforeAll, expect, it } from "vitest";
-import { isCategorized } from "../../../../src/protocols/redis/commands/categories.ts";
+import { DoorWorld } from "../support/door-world.ts";
 import type { Answer } from "./answers.ts";
 import { Connection } from "./connection.ts";
 import { isRedis70, isRedisInstalled, RedisServer } from "./redis-server.ts";
-import { DoorWorld } from "../support/door-world.ts";
 
 interface Metadata {
   readonly hasKeys: boolean;
@@ -31,8 +30,7 @@ async function metadataOf(port: number): Promise<Map<string, Metadata>> {
             hasKeys: String(firstKey) !== ":0" || flags.includes("+movablekeys"),
             // FUNCTION looks at the quota by itself.
             isRefusedWhenFull: flags.includes("+denyoom") && !String(name).startsWith("$function"),
-            // WAIT is blocking and slow from Redis 7.2 on.
-            categories: String(name) === "$wait" ? [] : categories.map(String).sort(),
+            categories: categories.map(String).sort(),
             isUncacheable: tips.includes("$nondeterministic_output"),
             // Without the notes that Redis has for some.
             specifications: specifications.map((each) => each.slice(-6)),
@@ -66,9 +64,9 @@ it("has an empty set for no subcommands in RESP3, as Redis does", async () => {
 });
 
 it("has categories for every command, so that none slips through a rule such as -@admin", () => {
-  // In Redis these two have no subcommands that rules could name.
-  const names = [...here.keys()].map((name) => name.replace(/^(debug|sentinel)\|.*/, "$1"));
-  expect(names.filter((name) => !isCategorized(name))).toEqual([]);
+  const isCategorized = ({ categories }: Metadata) =>
+    categories.includes("+@fast") !== categories.includes("+@slow");
+  expect([...here].filter(([, each]) => !isCategorized(each)).map(([name]) => name)).toEqual([]);
 });
 
 it("keeps clients from caching the time that a key or field has left", () => {
@@ -79,8 +77,9 @@ it("keeps clients from caching the time that a key or field has left", () => {
 it.skipIf(!isRedisInstalled())("tells what redis-server tells", async () => {
   await using server = await RedisServer.start();
   const there = await metadataOf(server.port);
-  // PFCOUNT only reads here. Redis 7.0 has other flags for SINTERSTORE; 7.4 lets HTTL be cached.
-  const differing = isRedis70 ? ["pfcount", "sinterstore"] : ["pfcount", "httl", "hpttl"];
+  // PFCOUNT only reads here. Redis 7.0 has other flags for SINTERSTORE and WAIT; 7.4 lets HTTL be
+  // cached.
+  const differing = isRedis70 ? ["pfcount", "sinterstore", "wait"] : ["pfcount", "httl", "hpttl"];
   const names = [...here.keys()].filter((name) => there.has(name) && !differing.includes(name));
   expect(names.length).toBeGreaterThan(300);
   for (const name of names) {

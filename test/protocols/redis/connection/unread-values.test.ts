@@ -3,13 +3,13 @@
 
 import { expect, it, vi } from "vitest";
 import { utf8 } from "../../../../src/base/index.ts";
+import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import {
   GuardedTransaction,
   readRecordsMax,
 } from "../../../../src/state/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
-import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
-import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { KeySpace, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld } from "../support/command-world.ts";
 
@@ -53,7 +53,7 @@ function workOf(world: CommandWorld, line: string, isEarlier: boolean): Work {
       delete: (...query) => inner.delete(...query),
     });
     const keySpace = new KeySpace(guard, guard);
-    const execution = new Execution(keySpace, world.nowMs, 1, luaEngine);
+    const execution = new Execution(keySpace, world.nowMs, 1, scriptRuntime);
     expect(execution.run(0, name.toLowerCase(), args.map(utf8))).not.toBeInstanceOf(Error);
     keySpace.flush();
     work.records = recordsOf(guard);

@@ -5,6 +5,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { must, nobody } from "../../../../src/base/index.ts";
 import { PeerExchange } from "../../../../src/node/peers/peer-exchange.ts";
 import { createExecutor } from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 const jobs = 1_000;
@@ -22,7 +23,7 @@ async function start() {
     /** Each takes one job, and asks again until it has it. They come one after the other. */
     async work(): Promise<void> {
       const process = must(follower.process);
-      const data = createExecutor(must(follower.node), redis.rng, process.clock);
+      const data = createExecutor(must(follower.node), redis.rng, process.clock, scriptRuntime);
       const take = (): void => {
         Promise.resolve(data.commands.run(nobody, [commandOf("LPOP jobs")])).then(
           () => done++,

@@ -9,11 +9,12 @@ import {
   redisTransaction,
   type WatchedKey,
 } from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 import { healthyLink } from "../../../sim/devices/network.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
-import { type Plain, plain } from "../support/command-world.ts";
+import { plain, type Plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 it("shows every member the same, and lets keys expire for all at once", async () => {
@@ -201,7 +202,7 @@ it("takes a key that came and went while a transaction waited for room as change
   };
   const outcome = await redis.on(leader, async (data) => {
     const { clock } = leader.process as SimProcess;
-    const full = createExecutor(handle as never, redis.rng, clock);
+    const full = createExecutor(handle as never, redis.rng, clock, scriptRuntime);
     const watched = [{ databaseIndex: 0, key: utf8("missing"), revision: 0, spaceMark: 0 }];
     const done = full.transactions.exec(nobody, [commandOf("SET a 1")], watched);
     await data.commands.run(nobody, [commandOf("SET missing 1")]);
@@ -349,7 +350,7 @@ it("ends reads that take longer than they may, and no writes", async () => {
     let nowMs = 0;
     const { clock } = leader.process as SimProcess;
     const slow = { ...clock, monotonicMs: () => nowMs++ };
-    const data = createExecutor(leader.node as never, redis.rng, slow);
+    const data = createExecutor(leader.node as never, redis.rng, slow, scriptRuntime);
     const countOf = async (line: string, msMax?: number): Promise<number> => {
       const commands = Array.from({ length: 50 }, () => commandOf(line));
       return (await data.commands.run(nobody, commands, undefined, msMax)).length;

@@ -2,6 +2,8 @@
 // come as far as the command does, though it is not shown rows but lists them.
 
 import { expect, it } from "vitest";
+import { copyBytes, utf8 } from "../../../../src/base/index.ts";
+import { redisTransaction } from "../../../../src/protocols/redis/operation.ts";
 import { tryOnData } from "../../../../src/state/apply/data-operation.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import {
@@ -10,9 +12,7 @@ import {
   tryOut,
 } from "../../../../src/state/apply/recording-transaction.ts";
 import { MissingRecords } from "../../../../src/state/mvcc/index.ts";
-import { redisTransaction } from "../../../../src/protocols/redis/executor/operation.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
-import { copyBytes, utf8 } from "../../../../src/base/index.ts";
 import { CommandWorld } from "../support/command-world.ts";
 
 const members = 200;

@@ -2,18 +2,19 @@
 // records in between.
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
 import { equalBytes, fromUtf8, SeededRng } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
-import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
-import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
+import { fitsArity } from "../../../../src/protocols/redis/commands/spec.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
+import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
 import { backlogOf, KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { deadlinesRange } from "../../../../src/state/keyspace/records.ts";
+import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
 import { chosenSeed } from "../../../support/seed.ts";
-import { CommandWorld, plain } from "../support/command-world.ts";
 import { drawSequence } from "../compare/compare.ts";
 import { keyNames } from "../compare/families.ts";
+import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
 
@@ -29,7 +30,7 @@ function worldWithExpired(keys: readonly string[]): CommandWorld {
 
 it.each(["DBSIZE", "SCAN 0", "KEYS *", "RANDOMKEY"])("reads %s behind one of them", (line) => {
   const world = worldWithExpired(["k"]);
-  const execution = new Execution(new KeySpace(world.store), world.nowMs, 1, luaEngine);
+  const execution = new Execution(new KeySpace(world.store), world.nowMs, 1, scriptRuntime);
   const replies = ["SCARD k", line, "HLEN k", line]
     .map(commandOf)
     .map(({ name, args }) => plain(execution.run(0, name, args)));
@@ -58,9 +59,8 @@ it("tells of each one exactly once, or leaves that to its removal", () => {
     const world = worldWithExpired(keyNames);
     const told: string[] = [];
     for (const [name = "", ...args] of drawSequence(rng)) {
-      const { arity = 0, keys = [0], keysOf } = commands.get(name.toLowerCase()) ?? {};
-      const words = args.length + 1;
-      if ((keys[0] === 0 && !keysOf) || (arity < 0 ? words < -arity : words !== arity)) {
+      const command = commands.get(name.toLowerCase());
+      if (command === undefined || command.keys.length === 0 || !fitsArity(command, args)) {
         continue;
       }
       world.events = [];

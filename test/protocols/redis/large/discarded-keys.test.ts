@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { nobody, release03Level } from "../../../../src/base/index.ts";
 import { BlockedClients } from "../../../../src/protocols/redis/blocking/blocked-clients.ts";
 import { createExecutor } from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { evict, KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { headsRange } from "../../../../src/state/keyspace/records.ts";
 import type { SimMember } from "../../../sim/member.ts";
@@ -34,7 +35,7 @@ async function play(moment: Moment, story: Story): Promise<Plain[]> {
   const { leader } = cluster;
   const follower = cluster.world.members.find((each) => each !== leader) as SimMember;
   const process = follower.process as SimProcess;
-  const data = createExecutor(follower.node as never, redis.rng, process.clock);
+  const data = createExecutor(follower.node as never, redis.rng, process.clock, scriptRuntime);
   const run = data.commands.run.bind(data.commands);
   const { promise: isOpen, resolve: open } = Promise.withResolvers<void>();
   data.commands.run = (caller, commands, ...rest) =>

@@ -7,12 +7,13 @@ import {
   draftLifeMs,
 } from "../../../../src/protocols/redis/commands/collections/drafts.ts";
 import { createExecutor } from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { hasLeftovers, KeySpace, transientDatabase } from "../../../../src/state/keyspace/index.ts";
 import { memberFaults } from "../../../node/member-faults.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import { pick } from "../../../sim/options.ts";
 import { chosenSeed } from "../../../support/seed.ts";
-import { type Plain, plain } from "../support/command-world.ts";
+import { plain, type Plain } from "../support/command-world.ts";
 import { limitRecords } from "../support/lowered-records.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
@@ -37,7 +38,7 @@ function begin(redis: RedisCluster, member: SimMember, line: string): { reply?: 
   const outcome: { reply?: Plain } = {};
   const process = must(member.process);
   process.run(() => {
-    const data = createExecutor(must(member.node), redis.rng, process.clock);
+    const data = createExecutor(must(member.node), redis.rng, process.clock, scriptRuntime);
     data.options.elementsAtOnceMax = 1_000;
     Promise.resolve(data.commands.run(nobody, [commandOf(line)])).then(
       ([reply]) => (outcome.reply = plain(reply ?? null)),

@@ -3,13 +3,13 @@
 
 import { expect, it } from "vitest";
 import { fromUtf8 } from "../../../../src/base/index.ts";
-import { BulkStrings } from "../../../../src/protocols/redis/resp/bulk-strings.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
-import { ReplyWriter } from "../../../../src/protocols/redis/resp/reply-writer.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
+import { BulkStrings } from "../../../../src/protocols/redis/resp/bulk-strings.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
+import { ReplyWriter } from "../../../../src/protocols/redis/resp/reply-writer.ts";
 import { type DataReader, KeySpace } from "../../../../src/state/keyspace/index.ts";
-import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
+import { CommandWorld, plain, type Plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
 
 const count = 2_000;
@@ -65,7 +65,7 @@ it.each(lines)("%s", (line) => {
   const reply = world.reply(line);
   // A transaction has no such way.
   const reader = Object.create(world.store, { visit: { value: undefined } }) as DataReader;
-  const execution = new Execution(new KeySpace(reader), world.nowMs, 1, luaEngine);
+  const execution = new Execution(new KeySpace(reader), world.nowMs, 1, scriptRuntime);
   const { name, args } = commandOf(line);
   const listed = execution.run(0, name, args);
   expect(listed).not.toBeInstanceOf(BulkStrings);

@@ -7,7 +7,8 @@ import {
   draftExpired,
   draftLifeMs,
 } from "../../../../src/protocols/redis/commands/collections/drafts.ts";
-import { restorePartCommand } from "../../../../src/protocols/redis/commands/keys/restore-parts.ts";
+import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
+import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import { partsOfDump } from "../../../../src/protocols/redis/rdb/dump-parts.ts";
 import { lengthBytes } from "../../../../src/protocols/redis/rdb/strings.ts";
 import { dumpOf, rdbValueBytes } from "../../../../src/protocols/redis/rdb/value.ts";
@@ -17,8 +18,8 @@ import {
   type TestMember,
 } from "../../../../src/testing/index.ts";
 import { portOf } from "../../../admission/secured-cluster.ts";
-import { CommandWorld } from "../support/command-world.ts";
 import { Connection } from "../compare/connection.ts";
+import { CommandWorld } from "../support/command-world.ts";
 import { limitRecords, type RecordLimit } from "../support/lowered-records.ts";
 
 const size = 9_000;
@@ -71,7 +72,7 @@ afterAll(async () => {
 });
 
 it.each(["zset", "set", "list", "hash", "stream"])("restores a %s in parts", async (key) => {
-  using parts = vi.spyOn(restorePartCommand, "execute");
+  using parts = vi.spyOn(loggedCommands.get("restorepart") as Command, "execute");
   const dumped = await dump(key);
   expect(await send("RESTORE", "copy", "500000", dumped, "REPLACE")).toBe("+OK");
   expect(parts.mock.calls.length).toBeGreaterThan(3);

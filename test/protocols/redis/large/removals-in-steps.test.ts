@@ -1,9 +1,8 @@
 import { expect, it } from "vitest";
-import { utf8 } from "../../../../src/base/index.ts";
+import { fromUtf8 } from "../../../../src/base/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { retryInSteps } from "../../../../src/protocols/redis/executor/refused-writes.ts";
+import { retryInChunks, type Run } from "../../../../src/protocols/redis/executor/chunked/calls.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { type Run, runWith } from "../../../../src/protocols/redis/executor/step-size.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
 
@@ -27,11 +26,11 @@ function inSteps(
   line: string,
   beforeStep?: (name: string) => void,
 ): Promise<Reply> {
-  const run = runWith(async (name, args) => {
+  const run: Run = async (name, args) => {
     beforeStep?.(name);
     return world.execute(0, name, args);
-  });
-  return retryInSteps(run, commandOf(line), 5);
+  };
+  return retryInChunks(run, commandOf(line), 5);
 }
 
 it.each([
@@ -201,12 +200,12 @@ it("goes on with smaller steps after one was refused", async () => {
   const world = stream();
   const limits: unknown[] = [];
   const run: Run = async (name, args) => {
-    const limit = args.at(-1) as number;
+    const limit = Number(fromUtf8(args.at(-1) as Uint8Array));
     limits.push(limit);
-    const bytes = args.with(-1, utf8(String(limit))) as Uint8Array[];
-    return limit > 10 ? tooLarge : world.execute(0, name, bytes);
+
+    return limit > 10 ? tooLarge : world.execute(0, name, args);
   };
-  expect(await retryInSteps(run, commandOf("XTRIM x MAXLEN 5 DELREF"), 160)).toBe(25);
+  expect(await retryInChunks(run, commandOf("XTRIM x MAXLEN 5 DELREF"), 160)).toBe(25);
   expect(limits).toEqual([160, 10, 10, 10]);
 });
 
@@ -219,11 +218,11 @@ it.each([
 ])("finishes %s where its elements become too large for a step", async (line) => {
   const [stepped, whole] = [filled(), filled()];
   let writes = 0;
-  const run = runWith(async (name, args) => {
+  const run: Run = async (name, args) => {
     const isRefused = name === commandOf(line).name && ++writes === 2;
     return isRefused ? tooLarge : stepped.execute(0, name, args);
-  });
-  expect(await retryInSteps(run, commandOf(line), 5)).toBe(whole.run(line));
+  };
+  expect(await retryInChunks(run, commandOf(line), 5)).toBe(whole.run(line));
   expect(contentOf(stepped)).toEqual(contentOf(whole));
   expect(writes).toBeGreaterThan(8);
 });

@@ -3,20 +3,21 @@
 
 import { expect, vi } from "vitest";
 import { newestFeatureLevel } from "../../../../src/base/index.ts";
+import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
+import { scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
+import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
+import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { maintainData } from "../../../../src/state/apply/data-maintenance.ts";
 import { transactInParts, tryOnData } from "../../../../src/state/apply/data-operation.ts";
 import { readRecordsMax } from "../../../../src/state/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import { RecordingTransaction, tryOut } from "../../../../src/state/apply/recording-transaction.ts";
-import { dataRecords, type StoreConfig } from "../../../../src/state/mvcc/index.ts";
-import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
-import { textOf } from "../support/reply-text.ts";
-import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { Work } from "../../../../src/state/keyspace/index.ts";
+import { dataRecords, type StoreConfig } from "../../../../src/state/mvcc/index.ts";
 import { DataMaintenance, RedisTransaction } from "../../../../src/wire/index.ts";
 import { ColdStore } from "../../../state/mvcc/support/cold-store.ts";
 import type { CommandLine } from "../compare/connection.ts";
+import { textOf } from "../support/reply-text.ts";
 
 export interface Cost {
   readonly steps: number;
@@ -35,7 +36,7 @@ export class Replica {
   /** Loads what a command misses while it runs. Else the command is taken back and repeated. */
   isLoadingAtOnce = false;
   level: number = newestFeatureLevel;
-  readonly #operation = redisTransactionWith(new LuaEngine());
+  readonly #operation = redisTransactionWith(scriptRuntimeWith(new LuaEngine()));
   #clockMs = 1_700_000_000_000;
 
   constructor(config: Partial<StoreConfig> = {}) {

@@ -10,20 +10,30 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { expect, it } from "vitest";
-import { release02Level, release03Level } from "../../../../src/base/index.ts";
+import { release02Level, release03Level, SeededRng } from "../../../../src/base/index.ts";
 import type { Revision } from "../../../../src/base/index.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import type { CommandLine } from "../compare/connection.ts";
-import { keyNames } from "../compare/families.ts";
+import { keyNames, values } from "../compare/families.ts";
 import { Replica } from "./replica.ts";
-import { fillingsOf } from "./workload.ts";
+import { drawLine, fillingsOf, templates } from "./workload.ts";
 
 const levels = [release02Level, release03Level];
 const file = join(import.meta.dirname, "versions.txt");
-const texts = readFileSync(file, "utf8")
+const pinned = readFileSync(file, "utf8")
   .trimEnd()
   .split("\n")
   .map((line) => line.split(" | ")[0] as string);
+
+const isPinned = (name: string) =>
+  pinned.some((text) => text.split(" ")[0]?.toLowerCase() === name);
+const simpleWords = { ...values, count: () => "1", member: () => "m1" };
+const texts = [
+  ...pinned,
+  ...templates
+    .filter(({ name }) => !isPinned(name))
+    .map((template) => drawLine(template, new SeededRng(1), simpleWords).join(" ")),
+];
 
 const library =
   "#!lua name=l\nredis.register_function{function_name='get', flags={'no-writes'}, " +

@@ -2,10 +2,12 @@
 // is read at once.
 
 import type { SeededRng } from "../../../../src/base/index.ts";
+import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
+import type { CommandGroup } from "../../../../src/protocols/redis/commands/spec.ts";
 import type { CommandLine } from "../compare/connection.ts";
 import { families, keyNames, values } from "../compare/families.ts";
-import { type Draw, type Template, templatesOf } from "../compare/templates.ts";
+import { type Draw, Template, templatesOf } from "../compare/templates.ts";
 
 const fields = "FIELDS 2 <member> <member>";
 const ids = "IDS 2 <id> <id>";
@@ -80,10 +82,36 @@ const furtherTexts = [
   "{PUBLISH|SPUBLISH} <member> <value>",
 ];
 
+const keyWords: Readonly<Partial<Record<CommandGroup, string>>> = {
+  string: "<string>",
+  bitmap: "<string>",
+  hash: "<hash>",
+  list: "<list>",
+  set: "<set>",
+  sortedset: "<zset>",
+  hyperloglog: "<hll>",
+  geo: "<geo>",
+  stream: "<stream>",
+};
+
+/** For a command without a template of its own: keys of its type, and numbers or members. */
+function defaultTextOf({ name, arity, group, keyPositions: [first, last] }: Command): string {
+  const words = Array.from({ length: Math.abs(arity) - 1 }, (_, at) =>
+    first > 0 && at + 1 >= first && (last < 0 || at < last)
+      ? (keyWords[group] ?? "<key>")
+      : "{<count>|<member>}",
+  );
+  return [name.toUpperCase(), ...words].join(" ");
+}
+
+const written = [...families.flatMap(({ texts }) => texts), ...furtherTexts].flatMap(templatesOf);
+
 export const templates: readonly Template[] = [
-  ...families.flatMap(({ texts }) => texts),
-  ...furtherTexts,
-].flatMap(templatesOf);
+  ...written,
+  ...[...loggedCommands.values()]
+    .filter((command) => !written.some(({ name }) => name === command.name))
+    .map((command) => new Template(defaultTextOf(command))),
+];
 
 const drawn: Readonly<Record<string, Draw>> = {
   ...values,

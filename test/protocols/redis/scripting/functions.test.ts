@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { concatBytes, utf8 } from "../../../../src/base/index.ts";
+import { isWrite } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
-import { isWrite } from "../../../../src/protocols/redis/commands/rights.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { CommandWorld, type Plain } from "../support/command-world.ts";
 import { RedisCluster } from "../support/redis-cluster.ts";

@@ -1,13 +1,14 @@
 // Compiling a script of 100 kB can take a second, and a transaction may name thousands of them.
 
 import { expect, it } from "vitest";
-import type { DataTransaction } from "../../../../src/state/apply/index.ts";
 import { utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
 import { exhausted } from "../../../../src/protocols/redis/commands/limits.ts";
+import { scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
 import { libraryBytes } from "../../../../src/protocols/redis/rdb/libraries.ts";
 import { dumpOf } from "../../../../src/protocols/redis/rdb/value.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
+import type { DataTransaction } from "../../../../src/state/apply/index.ts";
 import { KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld } from "../support/command-world.ts";
@@ -72,7 +73,12 @@ it.each([
   }
   const engine = new LuaEngine();
   const countCalls = (transaction: DataTransaction): number => {
-    const execution = new Execution(new KeySpace(transaction, transaction), world.nowMs, 1, engine);
+    const execution = new Execution(
+      new KeySpace(transaction, transaction),
+      world.nowMs,
+      1,
+      scriptRuntimeWith(engine),
+    );
     let calls = 0;
     for (; execution.hasTime && calls < callsMax; calls++) {
       expect(execution.run(0, "fcall", [utf8(`f${calls % count}`), utf8("0")])).toBe(1);

@@ -1,14 +1,15 @@
 import { expect, it } from "vitest";
+import { emptyBytes, newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
+import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
+import { scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
+import { ErrorReply, type Reply } from "../../../../src/protocols/redis/resp/reply.ts";
+import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import type { DataTransaction, OperationParts } from "../../../../src/state/apply/operation.ts";
 import { RecordingTransaction } from "../../../../src/state/apply/recording-transaction.ts";
-import { emptyBytes, newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
-import { MissingRecords } from "../../../../src/state/mvcc/index.ts";
-import { ErrorReply, type Reply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
-import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { scriptDatabase, Work } from "../../../../src/state/keyspace/index.ts";
+import { MissingRecords } from "../../../../src/state/mvcc/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
-import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
+import { CommandWorld, plain, type Plain } from "../support/command-world.ts";
 import { RedisCluster } from "../support/redis-cluster.ts";
 
 class ScriptWorld extends CommandWorld {
@@ -376,7 +377,7 @@ it("runs a script as it is after a trial run that missed its text", () => {
   const execute = (engine: LuaEngine, on: DataTransaction, name: string, text: string) => {
     const commands = [{ databaseIndex: 0, name, args: [utf8(text), utf8("0")] }];
     const request = RedisTransaction.create({ commands });
-    return redisTransactionWith(engine).execute(on, request, parts, {
+    return redisTransactionWith(scriptRuntimeWith(engine)).execute(on, request, parts, {
       featureLevel: newestFeatureLevel,
       clockAgeMs: 0,
     }).replies;

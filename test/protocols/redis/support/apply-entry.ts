@@ -2,11 +2,11 @@
 
 import { expect } from "vitest";
 import { newestFeatureLevel } from "../../../../src/base/index.ts";
+import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
+import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { transactInParts } from "../../../../src/state/apply/data-operation.ts";
 import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
-import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
-import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 
 export function apply(
@@ -15,7 +15,7 @@ export function apply(
   featureLevel: number = newestFeatureLevel,
 ): { replies: readonly Reply[]; next: number | undefined } {
   const request = RedisTransaction.create(given);
-  const operation = redisTransactionWith(luaEngine);
+  const operation = redisTransactionWith(scriptRuntime);
   const context = { featureLevel, clockAgeMs: 0 };
   const { value, next } = transactInParts(
     store,

@@ -1,18 +1,17 @@
 // Runs commands on a data store in memory, without a server.
 
 import { fromUtf8, utf8 } from "../../../../src/base/index.ts";
-import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
-import { dataRecords, Recovery, storeConfigDefault } from "../../../../src/state/mvcc/index.ts";
+import { Turns } from "../../../../src/protocols/redis/commands/blocking/turns.ts";
+import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
+import { isWrite } from "../../../../src/protocols/redis/commands/command.ts";
 import {
   Execution,
   type KeyEvent,
   type PlacedMessage,
 } from "../../../../src/protocols/redis/commands/execution.ts";
-import type { CalledCommands } from "../../../../src/protocols/redis/commands/scripts/called-commands.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
-import { isWrite } from "../../../../src/protocols/redis/commands/rights.ts";
-import { Turns } from "../../../../src/protocols/redis/commands/blocking/turns.ts";
-import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
+import type { CalledCommands } from "../../../../src/protocols/redis/commands/scripts/called-commands.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import {
   BigNumberReply,
   BooleanReply,
@@ -22,8 +21,9 @@ import {
   type Reply,
   VerbatimReply,
 } from "../../../../src/protocols/redis/resp/reply.ts";
-import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { Abort, KeySpace, moveClock } from "../../../../src/state/keyspace/index.ts";
+import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
+import { dataRecords, Recovery, storeConfigDefault } from "../../../../src/state/mvcc/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 
 export type Plain = string | number | bigint | null | Plain[];
@@ -111,7 +111,7 @@ export class CommandWorld {
   takeTurns(request: Partial<RedisTransaction>): { replies: Reply[]; lines: LineNews | undefined } {
     return this.store.transact((transaction) => {
       const keySpace = new KeySpace(transaction, transaction);
-      const execution = new Execution(keySpace, this.nowMs, this.#seed++, luaEngine, this);
+      const execution = new Execution(keySpace, this.nowMs, this.#seed++, scriptRuntime, this);
       const turns = Turns.of(RedisTransaction.create(request), keySpace, execution);
       const replies = (request.commands ?? []).map((_, at) => turns?.take(at) ?? null);
       const lines = turns?.news();
@@ -128,7 +128,7 @@ export class CommandWorld {
     const command = loggedCommands.get(name);
     if (command === undefined || !isWrite(command, args)) {
       const keySpace = new KeySpace(this.store);
-      const execution = new Execution(keySpace, this.nowMs, this.#seed++, luaEngine);
+      const execution = new Execution(keySpace, this.nowMs, this.#seed++, scriptRuntime);
       const reply = execution.run(databaseIndex, name, args);
       this.called = execution.calledByScripts;
       return reply;
@@ -149,7 +149,7 @@ export class CommandWorld {
     name: string,
     args: readonly Uint8Array[],
   ): Reply {
-    const execution = new Execution(keySpace, this.nowMs, this.#seed++, luaEngine, this);
+    const execution = new Execution(keySpace, this.nowMs, this.#seed++, scriptRuntime, this);
     const reply = execution.run(databaseIndex, name, args);
     const isNew = ({ eventClass }: KeyEvent): boolean => eventClass === "n";
     this.called = execution.calledByScripts;

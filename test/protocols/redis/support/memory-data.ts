@@ -5,15 +5,13 @@ import { setImmediate } from "node:timers/promises";
 import type { Caller } from "../../../../src/base/index.ts";
 import { realClock } from "../../../../src/node/real-clock.ts";
 import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
-import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
+import { type Command, isWrite } from "../../../../src/protocols/redis/commands/command.ts";
 import type {
   KeyEvent,
   PlacedMessage,
 } from "../../../../src/protocols/redis/commands/execution.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import { usageOf } from "../../../../src/protocols/redis/commands/keys/memory-usage.ts";
-import { isWrite } from "../../../../src/protocols/redis/commands/rights.ts";
-import { Pause } from "../../../../src/protocols/redis/executor/pause.ts";
 import type {
   ChangeFeed,
   Changes,
@@ -29,11 +27,12 @@ import type {
   WaitQueueLog,
   WatchedKey,
 } from "../../../../src/protocols/redis/executor/contract.ts";
+import { Pause } from "../../../../src/protocols/redis/executor/pause.ts";
 import { noSubscribers } from "../../../../src/protocols/redis/executor/query-answers.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import {
-  type ExpiringKeys,
   expiringKeys,
+  type ExpiringKeys,
   KeySpace,
   notPlain,
 } from "../../../../src/state/keyspace/index.ts";

@@ -1,13 +1,17 @@
 // Redis commands on the replicated state: several members, simulated time.
 
 import { nobody, SeededRng, utf8 } from "../../../../src/base/index.ts";
-import type { DataCommand } from "../../../../src/protocols/redis/index.ts";
-import { createExecutor, type Executor } from "../../../../src/protocols/redis/index.ts";
+import {
+  createExecutor,
+  type DataCommand,
+  type Executor,
+} from "../../../../src/protocols/redis/index.ts";
+import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { VirtualCluster } from "../../../node/virtual-cluster.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimOptions } from "../../../sim/options.ts";
 import type { SimProcess } from "../../../sim/process.ts";
-import { type Plain, plain } from "./command-world.ts";
+import { plain, type Plain } from "./command-world.ts";
 
 export function commandOf(line: string): DataCommand {
   const [name = "", ...args] = line.split(" ");
@@ -40,7 +44,7 @@ export class RedisCluster {
     let failure: unknown;
     const process = member.process as SimProcess;
     process.run(() => {
-      const data = createExecutor(member.node as never, this.rng, process.clock);
+      const data = createExecutor(member.node as never, this.rng, process.clock, scriptRuntime);
       Promise.resolve(work(data)).then(
         (value) => {
           answer = { value };

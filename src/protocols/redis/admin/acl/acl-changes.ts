@@ -5,13 +5,13 @@ import { expectKind } from "../../../../admission/index.ts";
 import { fromUtf8Exactly } from "../../../../base/index.ts";
 import type { CommandResult } from "../../../../node/handle.ts";
 import { AclChange, AclDeletion } from "../../../../wire/index.ts";
-import { administer } from "../administration.ts";
-import type { Services } from "../services.ts";
-import type { Session } from "../../session/session.ts";
-import type { Answer } from "../../resp/answer.ts";
-import { ErrorReply } from "../../resp/reply.ts";
 import { hasBlanks, modifierError, parseModifiers, tooManyRules } from "../../acl/acl-modifiers.ts";
 import { defaultUser } from "../../acl/client-access.ts";
+import type { Answer } from "../../resp/answer.ts";
+import { ErrorReply } from "../../resp/reply.ts";
+import type { Session } from "../../session/session.ts";
+import { administer } from "../administration.ts";
+import type { Context } from "../command.ts";
 
 const nameBytesMax = 256;
 
@@ -51,10 +51,15 @@ function checkOwner(result: CommandResult): void {
 export async function setUser(
   session: Session,
   args: readonly Uint8Array[],
-  { node, renewedWrites, settings }: Pick<Services, "node" | "renewedWrites" | "settings">,
+  {
+    commands,
+    node,
+    renewedWrites,
+    settings,
+  }: Pick<Context, "commands" | "node" | "renewedWrites" | "settings">,
 ): Promise<Answer> {
   const name = parseName(args[0] as Uint8Array);
-  const modifiers = parseModifiers(args.slice(1));
+  const modifiers = parseModifiers(args.slice(1), commands.specs);
   if (name === defaultUser && !node.auth.enabled) {
     // It would look like a lock, while the same port gives anybody a backup.
     throw new ErrorReply(
@@ -66,8 +71,11 @@ export async function setUser(
     modifiers: modifiers.map(({ word }) => word),
     opensChannels: settings.get("acl-pubsub-default") === "allchannels",
   });
-  const result = await administer(session, ["acl", "setuser"], renewedWrites, (caller) =>
-    node.propose("aclChange", change, caller),
+  const result = await administer(
+    session,
+    [commands.named("acl"), "setuser"],
+    renewedWrites,
+    (caller) => node.propose("aclChange", change, caller),
   );
   checkOwner(result);
   if (result.kind === "aclFault") {
@@ -80,14 +88,17 @@ export async function setUser(
 export async function deleteUsers(
   session: Session,
   args: readonly Uint8Array[],
-  { node, renewedWrites }: Pick<Services, "node" | "renewedWrites">,
+  { commands, node, renewedWrites }: Pick<Context, "commands" | "node" | "renewedWrites">,
 ): Promise<Answer> {
   const names = args.filter((name) => isUtf8(name)).map((name) => fromUtf8Exactly(name));
   if (names.includes(defaultUser)) {
     throw new ErrorReply("ERR The 'default' user cannot be removed");
   }
-  const result = await administer(session, ["acl", "deluser"], renewedWrites, (caller) =>
-    node.propose("aclDeletion", AclDeletion.encode({ names }), caller),
+  const result = await administer(
+    session,
+    [commands.named("acl"), "deluser"],
+    renewedWrites,
+    (caller) => node.propose("aclDeletion", AclDeletion.encode({ names }), caller),
   );
   checkOwner(result);
   return expectKind(result, "aclDeletion").count;

@@ -3,18 +3,29 @@
 import { randomBytes } from "node:crypto";
 import { concatBytes, fromUtf8Exactly, nobody, utf8 } from "../../../../base/index.ts";
 import type { AuthReader } from "../../../../node/handle.ts";
-import { container, type Context, fitsArity, notPermitted, wrongArity } from "../command.ts";
-import type { Services } from "../services.ts";
-import { aclOf } from "../../commands/acl.ts";
-import { optionOf, parseCount } from "../../commands/arguments/arguments.ts";
-import { allCategories, categoriesOf, namesOf } from "../../commands/categories.ts";
-import { parseSubcommand, quoted } from "../../commands/subcommands.ts";
-import type { Session } from "../../session/session.ts";
-import type { Answer } from "../../resp/answer.ts";
-import { ErrorReply } from "../../resp/reply.ts";
-import { deleteUsers, setUser } from "./acl-changes.ts";
 import { describeUser, listUsers, userNames, userOf } from "../../acl/acl-users.ts";
 import { defaultUser } from "../../acl/client-access.ts";
+import { aclOf } from "../../commands/acl.ts";
+import { optionOf, parseCount } from "../../commands/arguments/arguments.ts";
+import {
+  allCategories,
+  fitsArity,
+  parseSubcommand,
+  quoted,
+  wrongArity,
+} from "../../commands/spec.ts";
+import type { Answer } from "../../resp/answer.ts";
+import { ErrorReply } from "../../resp/reply.ts";
+import type { Session } from "../../session/session.ts";
+import {
+  type Context,
+  defineSessionCommand,
+  notPermitted,
+  redacted,
+  type SessionCommand,
+} from "../command.ts";
+import type { Services } from "../services.ts";
+import { deleteUsers, setUser } from "./acl-changes.ts";
 import { missingRight } from "./missing-right.ts";
 
 const deniedShownDefault = 10;
@@ -28,7 +39,7 @@ async function currentUsers(
   { node }: Pick<Services, "node">,
 ): Promise<AuthReader> {
   const users = await node.read(nobody, true, ({ auth }) => auth);
-  if (!session.access.mayAdminister("acl", [utf8(subcommand)])) {
+  if (!session.access.mayAdminister(aclCommand, [utf8(subcommand)])) {
     throw notPermitted(session, `acl|${subcommand}`);
   }
   return users;
@@ -61,11 +72,12 @@ async function dryRun(
   if (entry === undefined) {
     throw notFound("Command", name);
   }
-  if (!fitsArity(entry.arity, args.length + 1)) {
-    throw wrongArity(entry.name);
+  const { spec } = entry;
+  if (!fitsArity(spec, args)) {
+    throw wrongArity(spec.name);
   }
-  if (entry.subcommands !== undefined && args.length > 0) {
-    parseSubcommand(entry.name.toUpperCase(), args, entry.subcommands);
+  if (spec.subcommands !== undefined && args.length > 0) {
+    parseSubcommand(spec.name, spec.subcommands, args);
   }
   const acl = auth.enabled || user !== defaultUser ? aclOf(auth, user) : undefined;
   const missing =
@@ -77,7 +89,7 @@ async function dryRun(
           entry,
           args,
         )
-      : acl.missingRight(entry.name, args);
+      : acl.missingRight(spec, args);
   if (missing === undefined) {
     return "OK";
   }
@@ -96,14 +108,14 @@ function listCategory(
   { commands }: Pick<Context, "commands">,
 ): Answer {
   if (category === undefined) {
-    return [...allCategories].map(utf8);
+    return allCategories.map(utf8);
   }
-  const asked = optionOf(category).toLowerCase();
-  if (!allCategories.has(asked)) {
+  const asked = allCategories.find((each) => each === optionOf(category).toLowerCase());
+  if (asked === undefined) {
     throw new ErrorReply(`ERR Unknown category '${fromUtf8Exactly(category)}'`);
   }
-  const names = commands.entries.flatMap(namesOf);
-  return names.filter((name) => categoriesOf(name).includes(asked)).map(utf8);
+  const listed = commands.specs.values().filter(({ categories }) => categories.includes(asked));
+  return listed.map(({ fullName }) => utf8(fullName)).toArray();
 }
 
 function makePassword(_session: Session, [bits]: readonly Uint8Array[]): Answer {
@@ -136,11 +148,10 @@ function log(
   return aclLog.list(shown, clock.wallMs());
 }
 
-export const aclCommand = container(
-  "acl",
-  "server",
-  ["noscript", "loading", "stale"],
-  [
+export const aclCommand: SessionCommand = defineSessionCommand("server", {
+  name: "acl",
+  flags: ["noscript", "loading", "stale"],
+  subcommands: [
     {
       name: "whoami",
       arity: 2,
@@ -149,32 +160,36 @@ export const aclCommand = container(
     },
     {
       name: "users",
-      isForRoot: true,
+      flags: ["admin"],
       arity: 2,
+      traits: ["report"],
       doc: "Return the names of all users.",
       execute: async (session, _args, services) =>
         userNames(await currentUsers(session, "users", services)).map(utf8),
     },
     {
       name: "list",
-      isForRoot: true,
+      flags: ["admin"],
       arity: 2,
+      traits: ["report"],
       doc: "Return all users in the form of Redis' files.",
       execute: async (session, _args, services) =>
         listUsers(await currentUsers(session, "list", services)),
     },
     {
       name: "getuser",
-      isForRoot: true,
+      flags: ["admin"],
       arity: 3,
+      traits: ["report"],
       usage: "<username>",
       doc: "Return what a user may do.",
       execute: getUser,
     },
     {
       name: "dryrun",
-      isForRoot: true,
+      flags: ["admin"],
       arity: -4,
+      traits: ["report"],
       usage: "<username> <command> [<arg> ...]",
       doc: "Return whether a user may run a command in the selected database, without running it.",
       execute: dryRun,
@@ -182,6 +197,7 @@ export const aclCommand = container(
     {
       name: "cat",
       arity: -2,
+      traits: ["report"],
       usage: "[<category>]",
       doc: "Return the categories of commands, or the commands of one.",
       execute: listCategory,
@@ -189,29 +205,33 @@ export const aclCommand = container(
     {
       name: "genpass",
       arity: -2,
+      traits: ["report"],
       usage: "[<bits>]",
       doc: "Return a random password.",
       execute: makePassword,
     },
     {
       name: "log",
-      isForRoot: true,
+      flags: ["admin"],
       arity: -2,
+      traits: ["report"],
+      hasEffect: ([, option]) => optionOf(option) === "RESET",
       usage: "[<count> | RESET]",
       doc: "Return the logins and commands that this member has denied lately.",
       execute: log,
     },
     {
       name: "setuser",
-      isForRoot: true,
+      flags: ["admin"],
       arity: -3,
+      redact: (args) => args.map((arg, at) => (at > 0 ? redacted : arg)),
       usage: "<username> [<rule> ...]",
       doc: "Make or change a user, on all members.",
       execute: setUser,
     },
     {
       name: "deluser",
-      isForRoot: true,
+      flags: ["admin"],
       arity: -3,
       usage: "<username> ...",
       doc: "Delete users and end their connections.",
@@ -219,14 +239,14 @@ export const aclCommand = container(
     },
     {
       name: "save",
-      isForRoot: true,
+      flags: ["admin"],
       arity: 2,
       doc: "Do nothing: each change of a user is on disk already.",
       execute: () => "OK",
     },
     {
       name: "load",
-      isForRoot: true,
+      flags: ["admin"],
       arity: 2,
       doc: "Refused: there is no ACL file.",
       execute: () => {
@@ -234,4 +254,4 @@ export const aclCommand = container(
       },
     },
   ],
-);
+});

@@ -1,14 +1,14 @@
 // Recognizes denials among the errors that clients get, and records them for ACL LOG and INFO.
 
 import { emptyBytes, utf8 } from "../../../../base/index.ts";
-import { describeClient } from "../clients/client-list.ts";
-import type { Context } from "../command.ts";
+import type { Denial } from "../../acl/acl-log.ts";
 import { AclDenial, type MissingRight } from "../../commands/acl-denial.ts";
-import { latin1, optionOf } from "../../commands/arguments/arguments.ts";
+import { latin1 } from "../../commands/arguments/arguments.ts";
+import type { ErrorReply } from "../../resp/reply.ts";
 import type { DenialListener, SentCommand } from "../../session/command-recorder.ts";
 import type { Session } from "../../session/session.ts";
-import type { ErrorReply } from "../../resp/reply.ts";
-import type { Denial } from "../../acl/acl-log.ts";
+import { describeClient } from "../clients/client-list.ts";
+import type { Context } from "../command.ts";
 import { missingRight } from "./missing-right.ts";
 
 /** Of a name. */
@@ -62,8 +62,14 @@ function denialOf(
   const { code, message } = error;
   const { name } = sent;
   // A script may answer any error.
-  if (code === "WRONGPASS" && (name === "auth" || name === "hello")) {
-    return { reason: "auth", context: "toplevel", object: "AUTH", user: loginNameOf(sent) };
+  const login = code === "WRONGPASS" ? parts.commands.get(utf8(name))?.onSession : undefined;
+  if (login?.loginName !== undefined) {
+    return {
+      reason: "auth",
+      context: "toplevel",
+      object: "AUTH",
+      user: kept(login.loginName(sent.args)),
+    };
   }
   const isOfScript = message.startsWith("ERR ACL failure in script");
   const isOfTransaction = code === "EXECABORT" && message.includes(": NOPERM ");
@@ -81,20 +87,6 @@ function denialOf(
       ? deniedName(session, sent, parts)
       : undefined;
   return { ...(named ?? { reason: "command", object: name }), context, user };
-}
-
-/** Of AUTH or HELLO. */
-function loginNameOf({ name, args }: SentCommand): string {
-  if (name === "auth") {
-    return args.length === 2 ? kept(args[0]) : "default";
-  }
-  for (let at = 1; at < args.length; at += 2) {
-    // SETNAME, which may come before, takes one argument.
-    if (optionOf(args[at]) === "AUTH") {
-      return kept(args[at + 1]);
-    }
-  }
-  return "";
 }
 
 function deniedName(

@@ -3,24 +3,12 @@
 
 import { type Caller, utf8 } from "../../../../base/index.ts";
 import type { AuthReader } from "../../../../node/handle.ts";
-import type { CommandEntry } from "../command.ts";
-import { keysAmong, subcommandOf } from "../command-table.ts";
-import type { MissingRight } from "../../commands/acl-denial.ts";
-import {
-  isWrite,
-  rangeOfKey,
-  refusalOf,
-  refusalOfMessages,
-  rightsOf,
-} from "../../commands/rights.ts";
-import type { SubscriptionKind } from "../../executor/contract.ts";
 import { rangeOfSubscription } from "../../acl/channel-permissions.ts";
-
-const subscriptionKinds: ReadonlyMap<string, SubscriptionKind> = new Map([
-  ["subscribe", "channels"],
-  ["psubscribe", "patterns"],
-  ["ssubscribe", "shardChannels"],
-]);
+import type { MissingRight } from "../../commands/acl-denial.ts";
+import { isWrite } from "../../commands/command.ts";
+import { rangeOfKey, refusalOf, refusalOfMessages, rightsOf } from "../../commands/rights.ts";
+import { calledCommand, channelsOf, keysOf } from "../../commands/spec.ts";
+import type { CommandEntry } from "../command.ts";
 
 /** The number of `args` must fit the command. */
 export function missingRight(
@@ -33,7 +21,7 @@ export function missingRight(
   if (!auth.enabled || auth.checkRoot(caller) === undefined) {
     return undefined;
   }
-  const { name, onData, onSession } = entry;
+  const { spec, onData } = entry;
   const rights = rightsOf(auth, caller);
   const deniedKey = (keys: readonly Uint8Array[], writes: boolean): MissingRight | undefined =>
     firstDenied("key", keys, (each) => {
@@ -44,25 +32,24 @@ export function missingRight(
     // It may reach further than its keys, as KEYS and MOVE do.
     return refusalOf(rights, onData, databaseIndex, args) === undefined
       ? undefined
-      : (deniedKey(keysAmong(entry, args), isWrite(onData, args)) ?? deniedCommand(name));
+      : (deniedKey(keysOf(spec, args), isWrite(onData, args)) ?? deniedCommand(spec.name));
   }
-  const subcommand = subcommandOf(entry, args);
-  if (onSession?.flags.includes("admin") === true || subcommand?.isForRoot === true) {
-    return deniedCommand(subcommand === undefined ? name : `${name}|${subcommand.name}`);
+  const { flags, fullName, channels } = calledCommand(spec, args);
+  if (flags.includes("admin")) {
+    return deniedCommand(fullName);
   }
-  if (name === "publish" || name === "spublish") {
-    return firstDenied("channel", args.slice(0, 1), (channel) =>
+  if (channels?.use === "publish") {
+    return firstDenied("channel", channelsOf(spec, args), (channel) =>
       refusalOfMessages(rights, [{ channel }]),
     );
   }
-  const kind = subscriptionKinds.get(name);
-  if (kind !== undefined) {
+  if (channels?.use === "subscribe") {
     return firstDenied("channel", args, (each) => {
-      const { key, rangeEnd } = rangeOfSubscription(kind, each);
+      const { key, rangeEnd } = rangeOfSubscription(channels.kind, each);
       return rights.read(key, rangeEnd);
     });
   }
-  return deniedKey(keysAmong(entry, args), false);
+  return deniedKey(keysOf(spec, args), false);
 }
 
 function firstDenied(

@@ -5,7 +5,7 @@ import { optionOf, syntaxError } from "../../commands/arguments/arguments.ts";
 import type { Answer } from "../../resp/answer.ts";
 import { ErrorReply, VerbatimReply } from "../../resp/reply.ts";
 import type { Session } from "../../session/session.ts";
-import { container, type Subcommand } from "../command.ts";
+import { defineSessionCommand, type SessionCommand, type Subcommand } from "../command.ts";
 import { describeClient } from "./client-list.ts";
 import { parseClientName } from "./client-name.ts";
 import { killClients, listClients, unblockClient } from "./other-clients.ts";
@@ -60,12 +60,14 @@ const subcommands: readonly Subcommand[] = [
   {
     name: "getname",
     arity: 2,
+    traits: ["report"],
     doc: "Return the name of the current connection.",
     execute: ({ name }) => (name === "" ? null : utf8(name)),
   },
   {
     name: "setname",
     arity: 3,
+    tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     usage: "<name>",
     doc: "Assign a name to the current connection.",
     execute: (session, [name = new Uint8Array(0)]) => {
@@ -76,6 +78,7 @@ const subcommands: readonly Subcommand[] = [
   {
     name: "setinfo",
     arity: 4,
+    tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     usage: "LIB-NAME|LIB-VER <value>",
     doc: "Say which library the client uses.",
     execute: setInformation,
@@ -83,21 +86,25 @@ const subcommands: readonly Subcommand[] = [
   {
     name: "info",
     arity: 2,
+    traits: ["report"],
+    tips: ["nondeterministic_output"],
     doc: "Return information about the current connection.",
     execute: (session, _args, services) =>
       new VerbatimReply(`${describeClient(session, services)}\n`),
   },
   {
     name: "list",
-    isForRoot: true,
+    flags: ["admin"],
     arity: -2,
+    traits: ["report"],
+    tips: ["nondeterministic_output"],
     usage: "[TYPE (NORMAL|MASTER|REPLICA|PUBSUB)] [ID <id> ...]",
     doc: "Return information about the connections of all members.",
     execute: listClients,
   },
   {
     name: "kill",
-    isForRoot: true,
+    flags: ["admin"],
     arity: -3,
     usage: "<ip:port> | [ID|ADDR|LADDR|TYPE|USER|MAXAGE|SKIPME <value>] ...",
     doc: "Close connections, on whichever member.",
@@ -105,7 +112,7 @@ const subcommands: readonly Subcommand[] = [
   },
   {
     name: "pause",
-    isForRoot: true,
+    flags: ["admin"],
     arity: -3,
     usage: "<timeout> [WRITE|ALL]",
     doc: "Let the clients of all members wait for <timeout> milliseconds.",
@@ -113,21 +120,23 @@ const subcommands: readonly Subcommand[] = [
   },
   {
     name: "unpause",
-    isForRoot: true,
+    flags: ["admin"],
     arity: 2,
+    traits: ["notPaused"],
     doc: "End such a pause.",
     execute: unpauseClients,
   },
   {
     name: "reply",
     arity: 3,
+    traits: ["notRateLimited"],
     usage: "(ON|OFF|SKIP)",
     doc: "Control the replies sent to the current connection.",
     execute: setReplies,
   },
   {
     name: "unblock",
-    isForRoot: true,
+    flags: ["admin"],
     arity: -3,
     usage: "<clientid> [TIMEOUT|ERROR]",
     doc: "Unblock a client that waits in a blocking command.",
@@ -136,6 +145,7 @@ const subcommands: readonly Subcommand[] = [
   {
     name: "no-evict",
     arity: 3,
+    categories: ["connection", "admin", "dangerous"],
     usage: "(ON|OFF)",
     doc: "Accepted: connections are closed only if they do not read.",
     execute: (session, [choice]) => {
@@ -156,9 +166,9 @@ const subcommands: readonly Subcommand[] = [
   ...trackingSubcommands,
 ];
 
-export const clientCommand = container(
-  "client",
-  "connection",
-  ["noscript", "loading", "stale"],
+export const clientCommand: SessionCommand = defineSessionCommand("connection", {
+  name: "client",
+  flags: ["noscript", "loading", "stale"],
+  traits: ["keepsCachingChoice"],
   subcommands,
-);
+});

@@ -1,24 +1,18 @@
 // Commands about the connection itself: who the client is and how it speaks.
 
 import { fromUtf8Exactly, QuorateError, utf8 } from "../../../../base/index.ts";
-import { databasesMax } from "../../../../state/keyspace/index.ts";
 import { passwordHashOf } from "../../acl/acl-modifiers.ts";
 import { defaultUser } from "../../acl/client-access.ts";
-import {
-  integerOf,
-  notAnInteger,
-  optionOf,
-  parseCount,
-  syntaxError,
-} from "../../commands/arguments/arguments.ts";
-import { parseClientName } from "./client-name.ts";
-import type { Session } from "../../session/session.ts";
+import { type Args, integerOf, optionOf, syntaxError } from "../../commands/arguments/arguments.ts";
+import { databaseIndexOf } from "../../commands/keys/keys.ts";
 import { wrongPassword } from "../../errors.ts";
 import type { Answer } from "../../resp/answer.ts";
-import { ErrorReply, mapReplyOf } from "../../resp/reply.ts";
-import type { SessionCommand } from "../command.ts";
-import type { Services } from "../services.ts";
+import { ErrorReply, mapReplyOf, type Reply } from "../../resp/reply.ts";
+import type { Session } from "../../session/session.ts";
 import { redisVersion } from "../../version.ts";
+import { defineSessionCommands, redactBehind, redacted, type SessionCommand } from "../command.ts";
+import type { Services } from "../services.ts";
+import { parseClientName } from "./client-name.ts";
 
 const noPassword =
   "ERR AUTH <password> called without any password configured for the default user. " +
@@ -137,40 +131,61 @@ function ping(session: Session, args: readonly Uint8Array[]): Answer {
   return text ?? "PONG";
 }
 
-export const connectionCommands: readonly SessionCommand[] = [
+function select(client: { databaseIndex: number }, [index]: Args): Reply {
+  client.databaseIndex = databaseIndexOf(index as Uint8Array);
+  return "OK";
+}
+
+function helloLoginName(args: Args): Uint8Array | undefined {
+  // SETNAME, which may come before, takes one argument.
+  const at = args.findIndex((arg, index) => index % 2 === 1 && optionOf(arg) === "AUTH");
+  return at < 0 ? undefined : args[at + 1];
+}
+
+const alwaysAllowed = ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"] as const;
+
+export const connectionCommands: readonly SessionCommand[] = defineSessionCommands("connection", [
   {
     name: "auth",
     arity: -2,
-    group: "connection",
-    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    flags: alwaysAllowed,
+    traits: ["notPaused"],
+    redact: (args) => args.map(() => redacted),
+    loginName: (args) => (args.length === 2 ? args[0] : utf8(defaultUser)),
     execute: authenticate,
   },
   {
     name: "hello",
     arity: -1,
-    group: "connection",
-    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    flags: alwaysAllowed,
+    traits: ["notPaused"],
+    redact: (args) => redactBehind(args, "AUTH", 2),
+    loginName: helloLoginName,
     execute: greet,
   },
   {
     name: "ping",
     arity: -1,
-    group: "connection",
     flags: ["fast"],
+    traits: ["allowedWhileSubscribed", "independent"],
+    tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+    scriptArgsMax: 1,
+    inScript: (_, [text]) => text ?? "PONG",
     execute: ping,
   },
   {
     name: "echo",
     arity: 2,
-    group: "connection",
     flags: ["fast"],
+    traits: ["independent"],
+    inScript: (_, [text]) => text as Uint8Array,
     execute: (_session, [text = new Uint8Array(0)]) => text,
   },
   {
     name: "quit",
     arity: -1,
-    group: "connection",
-    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    flags: alwaysAllowed,
+    traits: ["allowedWhileSubscribed", "notQueued", "notRateLimited"],
     execute: (session) => {
       session.link.end();
       return "OK";
@@ -179,8 +194,8 @@ export const connectionCommands: readonly SessionCommand[] = [
   {
     name: "reset",
     arity: 1,
-    group: "connection",
-    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    flags: alwaysAllowed,
+    traits: ["allowedWhileSubscribed", "notQueued", "notRateLimited", "endsMonitor"],
     execute: (session, _args, { clients }) => {
       clients.reset(session);
       return "RESET";
@@ -189,15 +204,9 @@ export const connectionCommands: readonly SessionCommand[] = [
   {
     name: "select",
     arity: 2,
-    group: "connection",
     flags: ["loading", "stale", "fast"],
-    execute: (session, [index = new Uint8Array(0)]) => {
-      const databaseIndex = parseCount(index, notAnInteger);
-      if (databaseIndex < 0 || databaseIndex >= databasesMax) {
-        throw new ErrorReply("ERR DB index is out of range");
-      }
-      session.databaseIndex = databaseIndex;
-      return "OK";
-    },
+    traits: ["selectsDatabase", "independent", "notRateLimited"],
+    inScript: select,
+    execute: select,
   },
-];
+]);

@@ -202,6 +202,7 @@ export const trackingSubcommands: readonly Subcommand[] = [
   {
     name: "trackinginfo",
     arity: 2,
+    traits: ["report"],
     doc: "Return how keys are tracked for the current connection.",
     execute: ({ tracked }) =>
       new MapReply([

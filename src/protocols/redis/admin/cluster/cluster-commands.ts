@@ -2,11 +2,16 @@
 // the leader; no command moves any.
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
-import { waitForDisks, waitForFollowers } from "../../commands/wait.ts";
-import type { Session } from "../../session/session.ts";
 import type { Answer } from "../../resp/answer.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../../resp/reply.ts";
-import { container, type SessionCommand } from "../command.ts";
+import type { Session } from "../../session/session.ts";
+import {
+  type Context,
+  defineSessionCommand,
+  defineSessionCommands,
+  type SessionCommand,
+  type SessionCommandDefinition,
+} from "../command.ts";
 import type { Services } from "../services.ts";
 import { type ClusterMember, type ClusterView, slotCount } from "./cluster-view.ts";
 import { slotOf } from "./slots.ts";
@@ -102,26 +107,31 @@ function shown(
   return async ({ link }, _args, { topology }) => show(await topology[view](link));
 }
 
-const clusterCommand = container(
-  "cluster",
-  "cluster",
-  ["loading", "stale"],
-  [
+const clusterCommand = defineSessionCommand("cluster", {
+  name: "cluster",
+  flags: ["loading", "stale"],
+  subcommands: [
     {
       name: "slots",
       arity: 2,
+      traits: ["report"],
+      tips: ["nondeterministic_output"],
       doc: "Return which members serve which slots.",
       execute: shown(slots, "viewToRoute"),
     },
     {
       name: "shards",
       arity: 2,
+      traits: ["report"],
+      tips: ["nondeterministic_output"],
       doc: "Return the same, with the state of each member.",
       execute: shown(shards, "viewToRoute"),
     },
     {
       name: "nodes",
       arity: 2,
+      traits: ["report"],
+      tips: ["nondeterministic_output"],
       doc: "Return the members as lines of text.",
       execute: shown(nodes, "viewToRoute"),
     },
@@ -129,10 +139,19 @@ const clusterCommand = container(
       name,
       arity: 3,
       usage: "<node-id>",
+      categories: ["admin", "dangerous"] as const,
+      tips: ["nondeterministic_output"] as const,
       doc: "Return the lines of the leader's followers.",
       execute: replicas,
     })),
-    { name: "info", arity: 2, doc: "Return the state of the cluster.", execute: shown(info) },
+    {
+      name: "info",
+      arity: 2,
+      traits: ["report"],
+      tips: ["nondeterministic_output"],
+      doc: "Return the state of the cluster.",
+      execute: shown(info),
+    },
     {
       name: "myid",
       arity: 2,
@@ -142,6 +161,7 @@ const clusterCommand = container(
     {
       name: "myshardid",
       arity: 2,
+      tips: ["nondeterministic_output"],
       doc: "Return the ID of the one shard.",
       execute: shown(() => utf8("0".repeat(40))),
     },
@@ -155,15 +175,13 @@ const clusterCommand = container(
     {
       name: "links",
       arity: 2,
+      traits: ["report"],
+      tips: ["nondeterministic_output"],
       doc: "Return nothing: members have links of their own.",
       execute: () => [],
     },
   ],
-);
-
-function onFollowers(wait: typeof waitForFollowers): SessionCommand["execute"] {
-  return (_session, args, { node }) => wait(args, () => node.status().safeFollowerCount);
-}
+});
 
 function role({ self, leader, followers, hasLeader, offset }: ClusterView): Reply {
   if (!self.isLeader) {
@@ -177,20 +195,27 @@ function role({ self, leader, followers, hasLeader, offset }: ClusterView): Repl
 }
 
 /** Reads are linearizable on every member, so these change none of them. */
-const modes = ["readonly", "readwrite", "asking"].map(
-  (name): SessionCommand => ({
+const modes = [
+  mode("readonly", (session, { node }) => (session.seesReplica = !node.status().isLeader)),
+  mode("readwrite", (session) => (session.seesReplica = false)),
+  mode("asking"),
+];
+
+function mode(
+  name: string,
+  set?: (session: Session, context: Context) => void,
+): SessionCommandDefinition {
+  return {
     name,
     arity: 1,
-    group: "cluster",
     flags: ["loading", "stale", "fast"],
-    execute: (session, _args, { node }) => {
-      if (name !== "asking") {
-        session.seesReplica = name === "readonly" && !node.status().isLeader;
-      }
+    categories: ["connection"],
+    execute(session, _args, context) {
+      set?.(session, context);
       return "OK";
     },
-  }),
-);
+  };
+}
 
 /** By this error, clients that probe for a cluster know that there is none. */
 function unlessStandalone(command: SessionCommand): SessionCommand {
@@ -206,26 +231,13 @@ function unlessStandalone(command: SessionCommand): SessionCommand {
 }
 
 export const clusterCommands: readonly SessionCommand[] = [
-  ...[clusterCommand, ...modes].map(unlessStandalone),
-  {
+  ...[clusterCommand, ...defineSessionCommands("cluster", modes)].map(unlessStandalone),
+  defineSessionCommand("server", {
     name: "role",
     arity: 1,
-    group: "server",
     flags: ["noscript", "loading", "stale", "fast"],
+    traits: ["report"],
+    categories: ["admin", "dangerous"],
     execute: async ({ link }, _args, { topology }) => role(await topology.viewReplication(link)),
-  },
-  {
-    name: "wait",
-    arity: 3,
-    group: "server",
-    flags: ["blocking"],
-    execute: onFollowers(waitForFollowers),
-  },
-  {
-    name: "waitaof",
-    arity: 4,
-    group: "server",
-    flags: ["blocking"],
-    execute: onFollowers(waitForDisks),
-  },
+  }),
 ];

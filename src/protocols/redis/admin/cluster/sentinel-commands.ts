@@ -2,7 +2,7 @@
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import { ErrorReply, MapReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { container, type SessionCommand } from "../command.ts";
+import { defineSessionCommand, type SessionCommand } from "../command.ts";
 import { type ClusterMember, type ClusterView, masterName } from "./cluster-view.ts";
 
 function row(fields: Readonly<Record<string, string | number>>): Reply {
@@ -79,11 +79,11 @@ const replicasOf = {
   execute: ofMaster(replicas),
 };
 
-export const sentinelCommand: SessionCommand = container(
-  "sentinel",
-  "sentinel",
-  ["stale"],
-  [
+export const sentinelCommand: SessionCommand = defineSessionCommand("sentinel", {
+  name: "sentinel",
+  flags: ["noscript", "stale"],
+  traits: ["opaqueSubcommands", "report"],
+  subcommands: [
     {
       name: "get-master-addr-by-name",
       arity: 3,
@@ -132,4 +132,4 @@ export const sentinelCommand: SessionCommand = container(
       execute: async ({ link }, _args, { topology }) => utf8((await topology.view(link)).self.id),
     },
   ],
-);
+});

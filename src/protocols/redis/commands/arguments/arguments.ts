@@ -3,6 +3,9 @@
 import { copyBytes, equalBytes } from "../../../../base/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 
+/** Those behind the name of a command. */
+export type Args = readonly Uint8Array[];
+
 export const syntaxError = "ERR syntax error";
 export const notAnInteger = "ERR value is not an integer or out of range";
 export const notAFloat = "ERR value is not a valid float";
@@ -189,4 +192,11 @@ export function floatOf(bytes: Uint8Array, bytesMax: number = numberBytesMax): n
   }
   const infinity = /^([+-]?)inf(?:inity)?$/i.exec(text);
   return infinity === null ? undefined : Number(`${infinity[1]}Infinity`);
+}
+
+/** Whether an option stands at `from` or later. `option` is in upper case. */
+export function hasOption(args: Args, from: number, option: string): boolean {
+  return args.some(
+    (arg, at) => at >= from && arg.length === option.length && optionOf(arg) === option,
+  );
 }

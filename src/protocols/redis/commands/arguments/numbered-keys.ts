@@ -54,11 +54,3 @@ export function parsePositiveCount(arg: Uint8Array, fault: string = countNotAbov
   }
   return count;
 }
-
-/** For `Command.keysOf`: as many keys as there are, whatever the number says. */
-export function numberedKeysAt(at: number) {
-  return (args: readonly Uint8Array[]): readonly Uint8Array[] => {
-    const count = Number(integerOf(args[at] ?? new Uint8Array()) ?? 0);
-    return args.slice(at + 1, at + 1 + Math.max(0, count));
-  };
-}

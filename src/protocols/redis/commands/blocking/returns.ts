@@ -3,16 +3,14 @@
 
 import { release03Level } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { latin1, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, latin1, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { listCommands } from "../lists/lists.ts";
 import { sortedSetCommands } from "../sorted-sets/sorted-sets.ts";
 
-type Args = readonly Uint8Array[];
-
 const additions = new Map(
   [...listCommands, ...sortedSetCommands]
-    .filter(({ name }) => ["lpush", "rpush", "zadd"].includes(name))
+    .filter(({ supplies }) => supplies !== undefined)
     .map((command) => [command.name, command]),
 );
 
@@ -46,14 +44,9 @@ function putBack(context: CommandContext, args: Args): Reply {
 }
 
 // Without "denyoom": what was just taken may go back at the quota too.
-const onKey = {
-  group: "generic",
-  flags: ["write"],
-  keys: [1, 1, 1],
-  featureLevel: release03Level,
-} as const;
+const onKey = { traits: ["internal"], flags: ["write"], featureLevel: release03Level } as const;
 
-export const returnCommands: readonly Command[] = [
+export const returnCommands: readonly Command[] = defineCommands("generic", [
   {
     name: "popreserve",
     arity: 2,
@@ -71,4 +64,4 @@ export const returnCommands: readonly Command[] = [
       return "OK";
     },
   },
-];
+]);

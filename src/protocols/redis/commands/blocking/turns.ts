@@ -13,9 +13,6 @@ import { noGroupToRead } from "../streams/read.ts";
 import { untilIdleMs } from "../streams/redelivery.ts";
 import { groupNameOf, type Line, type LineNews, purposeOf, WaitingLines } from "./waiting-lines.ts";
 
-/** What these take is only in their replies, so it goes back if nobody receives those. */
-const pops = new Set(["blpop", "brpop", "blmpop", "bzpopmin", "bzpopmax", "bzmpop"]);
-
 /**
  * With the ticket by which the client waits on; 0 when it has its answer. After `retryMs` there may
  * be something for it although nothing has changed.
@@ -112,7 +109,8 @@ export class Turns {
   #take(command: RedisCommand, { member, ticket }: RedisWaiter): TurnReply {
     const { databaseIndex, name, args } = command;
     try {
-      const wait = this.#execution.commandOf(name)?.waits?.(args);
+      const definition = this.#execution.commandOf(name);
+      const wait = definition?.waits?.(args);
       const own = wait === undefined ? [] : linesOf(databaseIndex, wait);
       if (wait === undefined || own.length === 0) {
         return [this.#execution.run(databaseIndex, name, args), 0];
@@ -121,7 +119,8 @@ export class Turns {
         this.#execution.run(databaseIndex, name, wait.argsFor(some.map(({ key }) => key)));
       const { wanted = 1, idleMsMin } = wait;
       // Members of release 0.2 could not put anything back, nor count what is read for that.
-      const mayGoBack = pops.has(name) && this.#execution.work.featureLevel >= release03Level;
+      const mayGoBack =
+        definition?.putBack !== undefined && this.#execution.work.featureLevel >= release03Level;
       const attempt: Try = {
         lines: this.#lines,
         own,

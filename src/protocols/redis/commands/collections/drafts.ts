@@ -8,11 +8,15 @@
 import { concatBytes, emptyBytes, utf8 } from "../../../../base/index.ts";
 import { dataTypes, transientDatabase } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { latin1, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext, EventClass, StoredResult } from "../command.ts";
+import { type Args, latin1, parseCount, syntaxError } from "../arguments/arguments.ts";
+import {
+  type Command,
+  type CommandContext,
+  defineCommand,
+  type EventClass,
+  type StoredResult,
+} from "../command.ts";
 import { databaseIndexOf, rangeIn } from "../keys/keys.ts";
-
-type Args = readonly Uint8Array[];
 
 export const targetChanged: ErrorReply = new ErrorReply(
   "TRYAGAIN the destination was changed while its large new value was made, so that was not stored",
@@ -101,33 +105,32 @@ function store(context: CommandContext, args: Args): Reply {
 }
 
 const onTarget = {
-  group: "generic",
-  keys: [1, 1, 1],
+  traits: ["internal"],
   rangesOf: (_: number, [target = emptyBytes, index]: Args) => rangeIn(index, target),
 } as const;
 
-export const addToDraftCommand: Command = {
+export const addToDraftCommand: Command = defineCommand("generic", {
   name: "draftadd",
   arity: -9,
   flags: ["write", "denyoom"],
   ...onTarget,
   execute: add,
-};
+});
 
-export const storeDraftCommand: Command = {
+export const storeDraftCommand: Command = defineCommand("generic", {
   name: "draftstore",
   arity: 11,
   flags: ["write"],
   ...onTarget,
   execute: store,
-};
+});
 
-export const dropDraftCommand: Command = {
+export const dropDraftCommand: Command = defineCommand("generic", {
   name: "draftdrop",
   arity: 2,
-  group: "generic",
   flags: ["write"],
-  keys: [0, 0, 0],
+  traits: ["internal", "notPaused"],
+  keys: [],
   execute: ({ keySpace }, [name]) =>
     keySpace.database(transientDatabase).delete(draftKey(name as Uint8Array)) ? 1 : 0,
-};
+});

@@ -1,9 +1,10 @@
 // What SCAN, HSCAN, SSCAN and ZSCAN have in common: the cursor and the options.
 
+import { utf8 } from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";
 import { Glob } from "../../glob.ts";
-import { ErrorReply } from "../../resp/reply.ts";
-import { latin1, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { type Args, latin1, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 
 /** @limit redis: Elements that one `SCAN` visits, whatever `COUNT` says. It returns a cursor. */
 const scannedMax = 10_000;
@@ -61,4 +62,15 @@ export function parseScanOptions(
     matches: (name) => pattern?.matches(name) ?? true,
     type,
   };
+}
+
+/** Up to so many members SSCAN and ZSCAN return at once, as Redis does; ZSCAN in order. */
+export const scannedWhole = 128;
+
+export const emptyScan: Reply = [utf8("0"), []];
+
+/** Takes an option without a value out; all others have one. */
+export function takeFlag(args: Args, flag: string): { options: Args; hasFlag: boolean } {
+  const found = args.findIndex((arg, at) => at % 2 === 0 && optionOf(arg) === flag);
+  return { options: found < 0 ? args : args.toSpliced(found, 1), hasFlag: found >= 0 };
 }

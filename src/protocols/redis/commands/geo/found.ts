@@ -10,12 +10,12 @@ import {
   type TakeMember,
 } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { CommandContext } from "../command.ts";
+import type { CommandContext, LongRead } from "../command.ts";
+import { orderOf } from "../keys/ordering.ts";
+import { forEachInSteps, visitUntil, writtenInSteps } from "../long-reads.ts";
 import type { Position } from "./hash.ts";
 import type { SearchOptions } from "./options.ts";
 import { distanceWithin, rangesOf, type Shape } from "./search.ts";
-import { forEachInSteps, type LongRead, visitUntil, writtenInSteps } from "../long-reads.ts";
-import { orderOf } from "../keys/ordering.ts";
 
 export interface FoundMember extends ScoredMember {
   /** In meters, from the center. */

@@ -3,17 +3,14 @@
 import { utf8 } from "../../../../base/index.ts";
 import type { ScoredMember } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { optionOf, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, optionOf, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
+import { inSlices } from "../long-reads.ts";
+import { scoredMembers } from "../sorted-sets/access.ts";
+import { addMembers, type AddOptions } from "../sorted-sets/sorted-sets.ts";
 import { distanceOf } from "./distance.ts";
 import { geohashText, type Position, positionOf, scoreOf } from "./hash.ts";
 import { parsePosition, parseUnit } from "./options.ts";
-import { geoSearchCommands } from "./search-commands.ts";
-import { inSlices } from "../long-reads.ts";
-import { type AddOptions, addMembers } from "../sorted-sets/sorted-sets.ts";
-import { scoredMembers } from "../sorted-sets/access.ts";
-
-type Args = readonly Uint8Array[];
 
 function geoadd(context: CommandContext, args: Args): Reply {
   const options = new Set<"NX" | "XX" | "CH">();
@@ -56,23 +53,18 @@ function geodist(context: CommandContext, args: Args): Reply {
     : utf8((distanceOf(from, to) / meters).toFixed(4));
 }
 
-const read = { group: "geo", flags: ["readonly"], keys: [1, 1, 1] } as const;
-
-export const geoCommands: readonly Command[] = [
-  ...geoSearchCommands,
+export const geoCommands: readonly Command[] = defineCommands("geo", [
   {
     name: "geoadd",
     arity: -5,
-    group: "geo",
     flags: ["write", "denyoom"],
-    keys: [1, 1, 1],
     execute: geoadd,
   },
-  { name: "geodist", arity: -4, ...read, execute: geodist },
+  { name: "geodist", arity: -4, flags: ["readonly"], execute: geodist },
   {
     name: "geopos",
     arity: -2,
-    ...read,
+    flags: ["readonly"],
     execute: inSlices("geopos", 1, (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined
@@ -84,11 +76,11 @@ export const geoCommands: readonly Command[] = [
   {
     name: "geohash",
     arity: -2,
-    ...read,
+    flags: ["readonly"],
     execute: inSlices("geohash", 1, (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined ? null : utf8(geohashText(position)),
       ),
     ),
   },
-];
+]);

@@ -2,12 +2,10 @@
 
 import type { ScoredMembers } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import { parseDouble } from "../arguments/floats.ts";
 import { latitudeMax, longitudeMax, type Position, positionOf } from "./hash.ts";
 import type { Shape } from "./search.ts";
-
-type Args = readonly Uint8Array[];
 
 /** BYBOX has the most. */
 const optionValuesMax = 3;

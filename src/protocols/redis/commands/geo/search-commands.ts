@@ -2,14 +2,18 @@
 
 import { utf8 } from "../../../../base/index.ts";
 import { DoubleReply, type Reply } from "../../resp/reply.ts";
-import { targetOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, targetOf } from "../arguments/arguments.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommands,
+} from "../command.ts";
+import { keyAt, keysAfter } from "../key-specs.ts";
+import { membersResult, scoredMembers, storeMembers } from "../sorted-sets/access.ts";
 import { findMembers, type FoundMember, listMembers } from "./found.ts";
 import { positionOf } from "./hash.ts";
 import { parseSearch, type SearchForm, type SearchOptions } from "./options.ts";
-import { membersResult, scoredMembers, storeMembers } from "../sorted-sets/access.ts";
-
-type Args = readonly Uint8Array[];
 
 function rowOf(found: FoundMember, options: SearchOptions): Reply {
   const { withDistance, withHash, withPosition, unit } = options;
@@ -70,47 +74,45 @@ function search(form: SearchForm): Pick<Required<Command>, "execute" | "result">
   };
 }
 
-function older(name: string, arity: number, place: SearchForm["place"]): Command[] {
+function older(name: string, arity: number, place: SearchForm["place"]): CommandDefinition[] {
   const storeTarget = (args: Args) => targetOf(args, -arity - 1, { COUNT: 1 });
   return [
     {
       name,
       arity,
-      group: "geo",
-      flags: ["write", "denyoom", "movablekeys"],
-      keys: [1, 1, 1],
-      keysOf: (args) => [args[0], storeTarget(args)].filter((key) => key !== undefined),
+      flags: ["write", "denyoom"],
+      keys: [
+        keyAt(1, "RO access"),
+        keysAfter("STORE", -arity, "one", "OW update"),
+        keysAfter("STOREDIST", -arity, "one", "OW update"),
+      ],
+      findKeys: (args) => [args[0], storeTarget(args)].filter((key) => key !== undefined),
       writes: (args) => storeTarget(args) !== undefined,
       ...search({ name, place }),
     },
     {
       name: `${name}_ro`,
       arity,
-      group: "geo",
       flags: ["readonly"],
-      keys: [1, 1, 1],
       execute: search({ name, place, isReadOnly: true }).execute,
     },
   ];
 }
 
-export const geoSearchCommands: readonly Command[] = [
+export const geoSearchCommands: readonly Command[] = defineCommands("geo", [
   {
     name: "geosearch",
     arity: -7,
-    group: "geo",
     flags: ["readonly"],
-    keys: [1, 1, 1],
     execute: search({ name: "geosearch", place: "options" }).execute,
   },
   {
     name: "geosearchstore",
     arity: -8,
-    group: "geo",
     flags: ["write", "denyoom"],
-    keys: [1, 2, 1],
+    keys: [keyAt(1, "OW update"), keyAt(2, "RO access")],
     ...search({ name: "geosearchstore", place: "options", isStored: true }),
   },
   ...older("georadius", -6, "coordinates"),
   ...older("georadiusbymember", -5, "member"),
-];
+]);

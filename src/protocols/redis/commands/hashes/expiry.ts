@@ -2,9 +2,15 @@
 
 import { type HashField, type HashFields, toUnixMs } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { optionOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { type TimeUnit, timeOptions } from "../arguments/deadline.ts";
+import { type Args, optionOf } from "../arguments/arguments.ts";
+import { timeOptions, type TimeUnit } from "../arguments/deadline.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommands,
+} from "../command.ts";
+import { changedHash, hashOf, notifyRemoval } from "./access.ts";
 import {
   type ChoiceSyntax,
   fieldDeadlineOf,
@@ -13,9 +19,6 @@ import {
   parseFieldOptions,
   parseFields,
 } from "./field-options.ts";
-import { changedHash, hashOf, notifyRemoval } from "./access.ts";
-
-type Args = readonly Uint8Array[];
 
 /** Answers for a field. */
 const noSuchField = -2;
@@ -110,7 +113,7 @@ function parseExpireOptions(
   }
 }
 
-function expire(name: string, unit: TimeUnit): Command {
+function expire(name: string, unit: TimeUnit): CommandDefinition {
   const syntax: FieldSyntax = { command: name, ...expireSyntax };
   const execute = (context: CommandContext, [key, time, ...rest]: Args): Reply => {
     const deadlineMs = fieldDeadlineOf(time as Uint8Array, unit, context, name);
@@ -131,14 +134,17 @@ function expire(name: string, unit: TimeUnit): Command {
   };
   // As EXPIRE, and as in Redis 8.8. The flag is that of 7.4.
   return {
-    ...command(name, -6, ["write", "denyoom", "fast"], execute),
+    name,
+    arity: -6,
+    flags: ["write", "denyoom", "fast"],
     isTakenWhenFull: () => true,
+    execute,
   };
 }
 
 /** The time left, or the deadline itself. Parts of a second count as a whole one. */
-function timeToLive(name: string, { milliseconds, isAbsolute }: TimeUnit): Command {
-  return command(name, -5, ["readonly", "fast"], (context, [key, ...rest]) => {
+function timeToLive(name: string, { milliseconds, isAbsolute }: TimeUnit): CommandDefinition {
+  const execute: Command["execute"] = (context, [key, ...rest]) => {
     const hash = hashOf(context, key);
     return parseFields(rest).map((field) => {
       const deadlineMs = hash.get(field)?.deadlineMs;
@@ -150,7 +156,9 @@ function timeToLive(name: string, { milliseconds, isAbsolute }: TimeUnit): Comma
         : Math.max(0, deadlineMs - context.nowMs);
       return Math.ceil(time / Number(milliseconds));
     });
-  });
+  };
+  const tips = isAbsolute ? [] : (["nondeterministic_output"] as const);
+  return { name, arity: -5, flags: ["readonly", "fast"], tips, execute };
 }
 
 function hpersist(context: CommandContext, [key, ...rest]: Args): Reply {
@@ -255,16 +263,7 @@ function hgetdel(context: CommandContext, [key, ...rest]: Args): Reply {
   return values;
 }
 
-function command(
-  name: string,
-  arity: number,
-  flags: Command["flags"],
-  execute: Command["execute"],
-): Command {
-  return { name, arity, group: "hash", flags, keys: [1, 1, 1], execute };
-}
-
-export const fieldExpiryCommands: readonly Command[] = [
+export const fieldExpiryCommands: readonly Command[] = defineCommands("hash", [
   expire("hexpire", secondsFromNow),
   expire("hpexpire", millisecondsFromNow),
   expire("hexpireat", secondsSince1970),
@@ -273,8 +272,20 @@ export const fieldExpiryCommands: readonly Command[] = [
   timeToLive("hpttl", millisecondsFromNow),
   timeToLive("hexpiretime", secondsSince1970),
   timeToLive("hpexpiretime", millisecondsSince1970),
-  command("hpersist", -5, ["write", "fast"], hpersist),
-  command("hgetex", -5, ["write", "fast"], hgetex),
-  command("hsetex", -6, ["write", "denyoom", "fast"], hsetex),
-  command("hgetdel", -5, ["write", "fast"], hgetdel),
-];
+  { name: "hpersist", arity: -5, flags: ["write", "fast"], execute: hpersist },
+  {
+    name: "hgetex",
+    arity: -5,
+    flags: ["write", "fast"],
+    keys: "RW access update",
+    execute: hgetex,
+  },
+  { name: "hsetex", arity: -6, flags: ["write", "denyoom", "fast"], execute: hsetex },
+  {
+    name: "hgetdel",
+    arity: -5,
+    flags: ["write", "fast"],
+    keys: "RW access delete",
+    execute: hgetdel,
+  },
+]);

@@ -4,11 +4,9 @@
 import { fromUtf8 } from "../../../../base/index.ts";
 import { fromUnixMs } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
-import { integerOf, optionOf, parseInteger } from "../arguments/arguments.ts";
+import { type Args, integerOf, optionOf, parseInteger } from "../arguments/arguments.ts";
+import { invalidExpireTime, timeOptions, type TimeUnit } from "../arguments/deadline.ts";
 import type { CommandContext } from "../command.ts";
-import { invalidExpireTime, type TimeUnit, timeOptions } from "../arguments/deadline.ts";
-
-type Args = readonly Uint8Array[];
 
 /** Redis keeps deadlines of fields in 46 bits. */
 const deadlineMsMax = 2n ** 46n - 1n;

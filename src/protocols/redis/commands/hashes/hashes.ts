@@ -11,6 +11,7 @@ import type {
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, MapReply, PairsReply, type Reply } from "../../resp/reply.ts";
 import {
+  type Args,
   integerMax,
   integerMin,
   integerOf,
@@ -19,15 +20,18 @@ import {
   parseInteger,
   syntaxError,
 } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
 import { addSummands, parseSummand, zeroSummand } from "../arguments/decimal.ts";
-import { changedHash, fieldsWithValues, hashOf, notifyRemoval } from "./access.ts";
-import { fieldExpiryCommands } from "./expiry.ts";
 import { type Sample, sampleLong } from "../collections/random-long.ts";
 import { parseRandomCount, randomRanks } from "../collections/random-ranks.ts";
+import { emptyScan, parseCursor, parseScanOptions, takeFlag } from "../collections/scan.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommands,
+} from "../command.ts";
 import { filledBy, inSlices } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
+import { changedHash, fieldsWithValues, hashOf, notifyRemoval } from "./access.ts";
 
 function hset(name: string, reply: (added: number) => Reply) {
   return (context: CommandContext, [key, ...pairs]: Args): Reply => {
@@ -149,14 +153,13 @@ function hrandfield(context: CommandContext, args: Args): Reply {
     : new PairsReply(fieldsWithValues(fields));
 }
 
+function onField(replyOf: (field: HashField | undefined) => Reply): Command["execute"] {
+  return (context, [key, field]) => replyOf(hashOf(context, key).get(field as Uint8Array));
+}
+
 function hmget(context: CommandContext, [key, ...fields]: Args): Reply {
   const hash = hashOf(context, key);
   return fields.map((field) => hash.get(field)?.value ?? null);
-}
-
-function read(name: string, execute: Command["execute"]): Command {
-  const flags = ["readonly", "fast"] as const;
-  return { name, arity: 3, group: "hash", flags, keys: [1, 1, 1], execute };
 }
 
 /** Of one reply. The strings of a longer one are sent from where they lie. */
@@ -164,7 +167,7 @@ const copiedBytesMax = 64 * 1024;
 
 type Wanted = "fields" | "values" | "both";
 
-function readAll(name: string, wanted: Wanted): Command {
+function readAll(name: string, wanted: Wanted): CommandDefinition {
   const execute: Command["execute"] = (context, [key]) => {
     const hash = hashOf(context, key);
     if (context.isInScript) {
@@ -182,7 +185,7 @@ function readAll(name: string, wanted: Wanted): Command {
     );
     return filledBy(context, [visit], strings);
   };
-  return { name, arity: 2, group: "hash", flags: ["readonly"], keys: [1, 1, 1], execute };
+  return { name, arity: 2, flags: ["readonly"], tips: ["nondeterministic_output_order"], execute };
 }
 
 function listed(fields: readonly HashField[], wanted: Wanted): Reply {
@@ -221,47 +224,111 @@ function written(fields: readonly PlacedField[], wanted: Wanted): Reply | undefi
   return strings;
 }
 
-function write(name: string, arity: number, execute: Command["execute"]): Command {
-  const flags = ["write", "denyoom", "fast"] as const;
-  return { name, arity, group: "hash", flags, keys: [1, 1, 1], execute };
+/**
+ * About what one HSCAN reads, whatever COUNT says, unless all members must agree on its reply.
+ * @limit redis: Values that one `HSCAN` reads. It returns a cursor.
+ */
+const scannedBytesMax = 16 * 1024 * 1024;
+
+function hscan(context: CommandContext, args: Args): Reply {
+  const [key, position, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  const cursor = parseCursor(position);
+  const hash = hashOf(context, key);
+  if (!context.database.has(key)) {
+    return emptyScan;
+  }
+  const { options, hasFlag: isNamesOnly } = takeFlag(rest, "NOVALUES");
+  const { limit, matches } = parseScanOptions(options, context.work);
+  const count =
+    context.deferring === undefined
+      ? limit
+      : hash.scanLimitFor(Number(cursor), limit, scannedBytesMax);
+  const { cursor: next, fields } = hash.scan(Number(cursor), count);
+  const found = fields.filter(({ field }) => matches(field));
+  return [
+    utf8(String(next)),
+    isNamesOnly ? found.map(({ field }) => field) : fieldsWithValues(found),
+  ];
 }
 
-export const hashCommands: readonly Command[] = [
-  ...fieldExpiryCommands,
-  write(
-    "hset",
-    -4,
-    hset("hset", (added) => added),
-  ),
-  write(
-    "hmset",
-    -4,
-    hset("hmset", () => "OK"),
-  ),
-  write("hsetnx", 4, hsetnx),
-  write("hincrby", 4, hincrby),
-  write("hincrbyfloat", 4, hincrbyfloat),
-  { ...write("hdel", -3, hdel), flags: ["write", "fast"] },
-  read("hget", (context, [key, field]) => {
-    return hashOf(context, key).get(field as Uint8Array)?.value ?? null;
-  }),
-  read("hexists", (context, [key, field]) => {
-    return hashOf(context, key).get(field as Uint8Array) === undefined ? 0 : 1;
-  }),
-  read("hstrlen", (context, [key, field]) => {
-    return hashOf(context, key).get(field as Uint8Array)?.value.length ?? 0;
-  }),
-  { ...read("hmget", inSlices("hmget", 1, hmget)), arity: -3 },
-  { ...read("hlen", (context, [key]) => hashOf(context, key).size), arity: 2 },
+export const hashCommands: readonly Command[] = defineCommands("hash", [
+  {
+    name: "hset",
+    arity: -4,
+    flags: ["write", "denyoom", "fast"],
+    execute: hset("hset", (added) => added),
+  },
+  {
+    name: "hmset",
+    arity: -4,
+    flags: ["write", "denyoom", "fast"],
+    execute: hset("hmset", () => "OK"),
+  },
+  {
+    name: "hsetnx",
+    arity: 4,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW insert",
+    execute: hsetnx,
+  },
+  {
+    name: "hincrby",
+    arity: 4,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
+    execute: hincrby,
+  },
+  {
+    name: "hincrbyfloat",
+    arity: 4,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
+    execute: hincrbyfloat,
+  },
+  { name: "hdel", arity: -3, flags: ["write", "fast"], keys: "RW delete", execute: hdel },
+  {
+    name: "hget",
+    arity: 3,
+    flags: ["readonly", "fast"],
+    execute: onField((field) => field?.value ?? null),
+  },
+  {
+    name: "hexists",
+    arity: 3,
+    flags: ["readonly", "fast"],
+    keys: "RO",
+    execute: onField((field) => (field ? 1 : 0)),
+  },
+  {
+    name: "hstrlen",
+    arity: 3,
+    flags: ["readonly", "fast"],
+    keys: "RO",
+    execute: onField((field) => field?.value.length ?? 0),
+  },
+  { name: "hmget", arity: -3, flags: ["readonly", "fast"], execute: inSlices("hmget", 1, hmget) },
+  {
+    name: "hlen",
+    arity: 2,
+    flags: ["readonly", "fast"],
+    keys: "RO",
+    execute: (context, [key]) => hashOf(context, key).size,
+  },
   readAll("hgetall", "both"),
   readAll("hkeys", "fields"),
   readAll("hvals", "values"),
   {
     name: "hrandfield",
     arity: -2,
-    group: "hash",
     flags: ["readonly"],
-    keys: [1, 1, 1],
+    tips: ["nondeterministic_output"],
     execute: hrandfield,
   },
-];
+  {
+    name: "hscan",
+    arity: -3,
+    flags: ["readonly"],
+    tips: ["nondeterministic_output"],
+    execute: hscan,
+  },
+]);

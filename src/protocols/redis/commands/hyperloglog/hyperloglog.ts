@@ -2,11 +2,11 @@
 
 import { totalLength } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import type { Command, CommandContext } from "../command.ts";
+import type { Args } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
+import { keyAt, keysAt } from "../key-specs.ts";
 import { rememberedEstimate } from "./estimates.ts";
 import { HyperLogLog, isHyperLogLog, registersMax } from "./registers.ts";
-
-type Args = readonly Uint8Array[];
 
 /** To look at all registers of one. */
 const stepsPerPass = registersMax / 2;
@@ -77,24 +77,29 @@ function pfmerge(context: CommandContext, args: Args): Reply {
   return "OK";
 }
 
-const group = "hyperloglog";
-
-export const hyperLogLogCommands: readonly Command[] = [
+export const hyperLogLogCommands: readonly Command[] = defineCommands("hyperloglog", [
   {
     name: "pfadd",
     arity: -2,
-    group,
     flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
+    keys: "RW insert",
     execute: pfadd,
   },
-  { name: "pfcount", arity: -2, group, flags: ["readonly"], keys: [1, -1, 1], execute: pfcount },
+  {
+    name: "pfcount",
+    arity: -2,
+    flags: ["readonly"],
+    // In Redis it may write its estimate.
+    traits: ["pausedAsWrite"],
+    keys: [keysAt(1, -1, "RO access")],
+    execute: pfcount,
+  },
   {
     name: "pfmerge",
     arity: -2,
-    group,
     flags: ["write", "denyoom"],
-    keys: [1, -1, 1],
+    keys: [keyAt(1, "RW access insert"), keysAt(2, -1, "RO access")],
+    sourceKeys: (args) => args,
     execute: pfmerge,
   },
-];
+]);

@@ -1,38 +1,18 @@
-// DUMP and RESTORE: a value as bytes that other Redis servers understand.
+// DUMP: serializes a value in the RDB format, which other Redis servers understand.
 
 import {
-  fromUnixMs,
   ListElements,
   ScoredMembers,
   SetMembers,
   toUnixMs,
-  type Work,
 } from "../../../../state/keyspace/index.ts";
-import { RdbReader, RdbFormatError } from "../../rdb/rdb-reader.ts";
-import {
-  contentOfDump,
-  dumpOf,
-  type RdbValue,
-  rdbValueBytes,
-  readRdbValue,
-  versionOfDump,
-  versions,
-} from "../../rdb/value.ts";
-import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import {
-  integerMax,
-  optionOf,
-  parseCount,
-  parseInteger,
-  syntaxError,
-} from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { invalidExpireTime } from "../arguments/deadline.ts";
-import { dumpLarge } from "./dump-large.ts";
+import { dumpOf, type RdbValue, rdbValueBytes, versions } from "../../rdb/value.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { Args } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { streamOf } from "../streams/access.ts";
-import { dumpLongStream, storeStream, streamValue } from "../streams/dump.ts";
-
-type Args = readonly Uint8Array[];
+import { dumpLongStream, streamValue } from "../streams/dump.ts";
+import { dumpLarge } from "./dump-large.ts";
 
 export function valueOf(
   { database, keySpace }: Pick<CommandContext, "database" | "keySpace">,
@@ -96,146 +76,10 @@ function dump(context: CommandContext, args: Args): Reply {
   return dumpOf(bytes, versionOf(value));
 }
 
-export const wrongChecksum: ErrorReply = new ErrorReply(
-  "ERR DUMP payload version or checksum are wrong",
-);
-export const badDump: ErrorReply = new ErrorReply("ERR Bad data format");
-
-/** No version is too new: forms that are not known are refused. Throws ErrorReply. */
-export function parseDump(dumped: Uint8Array, work: Work): RdbValue {
-  const content = contentOfDump(dumped);
-  if (content === undefined) {
-    throw wrongChecksum;
-  }
-  try {
-    const reader = new RdbReader(content, work);
-    const value = readRdbValue(reader, versionOfDump(dumped));
-    if (reader.left === 0) {
-      return value;
-    }
-  } catch (error) {
-    if (!(error instanceof RdbFormatError)) {
-      throw error;
-    }
-  }
-  throw badDump;
-}
-
-/** The key does not exist, unless `value` is a part of what it becomes. */
-export function storeValue(
-  context: CommandContext,
-  key: Uint8Array,
-  value: RdbValue,
-  isPart = false,
-): void {
-  const { database, keySpace, nowMs } = context;
-  switch (value.type) {
-    case "string":
-      database.setString(key, value.text);
-      return;
-    case "list":
-      new ListElements(database.collection(key, "list")).push(value.elements, false);
-      return;
-    case "set": {
-      const members = new SetMembers(database.collection(key, "set"));
-      for (const member of value.elements) {
-        members.add(member);
-      }
-      return;
-    }
-    case "hash": {
-      const hash = database.hash(key);
-      for (const { field, value: text, deadlineMs } of value.fields) {
-        hash.set(field, text, fromUnixMs(keySpace, deadlineMs));
-      }
-      return;
-    }
-    case "stream":
-      storeStream(keySpace, streamOf(database, key), value, nowMs, isPart);
-      return;
-    default: {
-      const members = new ScoredMembers(database.collection(key, "zset"));
-      for (const { member, score } of value.members) {
-        if (members.scoreOf(member) === undefined) {
-          members.add(member, score);
-        }
-      }
-    }
-  }
-}
-
-interface RestoreOptions {
-  mayReplace: boolean;
-  isAbsolute: boolean;
-}
-
-/** How often and when the key was used does not matter here. */
-function parseOptions(args: Args): RestoreOptions {
-  let usage: string | undefined;
-  const options: RestoreOptions = { mayReplace: false, isAbsolute: false };
-  for (let at = 0; at < args.length; at++) {
-    const option = optionOf(args[at]);
-    if (option === "REPLACE") {
-      options.mayReplace = true;
-    } else if (option === "ABSTTL") {
-      options.isAbsolute = true;
-    } else if ((option === "IDLETIME" || option === "FREQ") && at + 1 < args.length) {
-      if ((usage ??= option) !== option) {
-        throw new ErrorReply(syntaxError);
-      }
-      const value = parseCount(args[++at] as Uint8Array);
-      if (value < 0 || (option === "FREQ" && value > 255)) {
-        const bound = option === "FREQ" ? ">= 0 and <= 255" : ">= 0";
-        throw new ErrorReply(`ERR Invalid ${option} value, must be ${bound}`);
-      }
-    } else {
-      throw new ErrorReply(syntaxError);
-    }
-  }
-  return options;
-}
-
-function restore(context: CommandContext, args: Args): Reply {
-  return restoreWith(context, args, () => {
-    const value = parseDump(args[2] as Uint8Array, context.work);
-    return () => storeValue(context, args[0] as Uint8Array, value);
-  });
-}
-
-/** `prepare` checks the value before anything is changed, and gives what stores it. */
-export function restoreWith(context: CommandContext, args: Args, prepare: () => () => void): Reply {
-  const [key, time, , ...rest] = args as [Uint8Array, Uint8Array, ...Args];
-  const { database, keySpace, nowMs, notify } = context;
-  const { mayReplace, isAbsolute } = parseOptions(rest);
-  if (!mayReplace && database.has(key)) {
-    throw new ErrorReply("BUSYKEY Target key name already exists.");
-  }
-  const timeMs = parseCount(time);
-  if (timeMs < 0) {
-    throw new ErrorReply("ERR Invalid TTL value, must be >= 0");
-  }
-  if (!isAbsolute && parseInteger(time) + BigInt(nowMs) > integerMax) {
-    throw new ErrorReply(invalidExpireTime("restore"));
-  }
-  const store = prepare();
-  const deadlineMs = timeMs === 0 || isAbsolute ? fromUnixMs(keySpace, timeMs) : timeMs + nowMs;
-  const existed = database.delete(key);
-  if (deadlineMs !== 0 && deadlineMs <= nowMs) {
-    if (existed) {
-      notify("g", "del", key);
-    }
-    return "OK";
-  }
-  store();
-  database.setDeadline(key, Math.min(deadlineMs, Number.MAX_SAFE_INTEGER));
-  notify("g", "restore", key);
-  return "OK";
-}
-
-const group = "generic";
-const one = [1, 1, 1] as const;
-
-export const dumpCommands: readonly Command[] = [
-  { name: "dump", arity: 2, group, flags: ["readonly"], keys: one, execute: dump },
-  { name: "restore", arity: -4, group, flags: ["write", "denyoom"], keys: one, execute: restore },
-];
+export const dumpCommand: Command = defineCommand("generic", {
+  name: "dump",
+  arity: 2,
+  flags: ["readonly"],
+  tips: ["nondeterministic_output"],
+  execute: dump,
+});

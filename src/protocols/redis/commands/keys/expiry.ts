@@ -3,11 +3,15 @@
 import { fromUtf8 } from "../../../../base/index.ts";
 import { toUnixMs } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { optionOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { deadlineOf, type TimeUnit, timeOptions } from "../arguments/deadline.ts";
+import { type Args, optionOf } from "../arguments/arguments.ts";
+import { deadlineOf, timeOptions, type TimeUnit } from "../arguments/deadline.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommands,
+} from "../command.ts";
 
-type Args = readonly Uint8Array[];
 type Condition = "NX" | "XX" | "GT" | "LT";
 
 function parseConditions(args: Args): ReadonlySet<Condition> {
@@ -43,13 +47,11 @@ function areMet(
   );
 }
 
-function expire(name: string, unit: TimeUnit): Command {
+function expire(name: string, unit: TimeUnit): CommandDefinition {
   return {
     name,
     arity: -3,
-    group: "generic",
     flags: ["write", "fast"],
-    keys: [1, 1, 1],
     execute(context: CommandContext, args: Args): Reply {
       const { database, nowMs, notify } = context;
       const [key, time] = args as [Uint8Array, Uint8Array];
@@ -71,13 +73,13 @@ function expire(name: string, unit: TimeUnit): Command {
 }
 
 /** -2 when there is no such key, -1 when it has no deadline. */
-function deadline(name: string, { milliseconds, isAbsolute }: TimeUnit): Command {
+function deadline(name: string, { milliseconds, isAbsolute }: TimeUnit): CommandDefinition {
   return {
     name,
     arity: 2,
-    group: "generic",
     flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
+    tips: isAbsolute ? [] : ["nondeterministic_output"],
+    keyUse: "lookup",
     execute({ database, keySpace, nowMs }, [key]) {
       if (database.typeAlone(key as Uint8Array) === undefined) {
         return -2;
@@ -102,7 +104,7 @@ function persist({ database, notify }: CommandContext, args: Args): Reply {
 
 const units = timeOptions as Readonly<Record<"EX" | "PX" | "EXAT" | "PXAT", TimeUnit>>;
 
-export const expiryCommands: readonly Command[] = [
+export const expiryCommands: readonly Command[] = defineCommands("generic", [
   expire("expire", units.EX),
   expire("pexpire", units.PX),
   expire("expireat", units.EXAT),
@@ -114,9 +116,7 @@ export const expiryCommands: readonly Command[] = [
   {
     name: "persist",
     arity: 2,
-    group: "generic",
     flags: ["write", "fast"],
-    keys: [1, 1, 1],
     execute: persist,
   },
-];
+]);

@@ -1,19 +1,27 @@
 // Commands that treat keys of all types alike: delete, rename, copy, and whole databases.
 
 import { emptyBytes, equalBytes } from "../../../../base/index.ts";
-import type { KeyRange } from "../../../../state/mvcc/contract.ts";
 import { databasesMax } from "../../../../state/keyspace/index.ts";
+import type { KeyRange } from "../../../../state/mvcc/contract.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { integerOf, noSuchKey, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext, StoredResult } from "../command.ts";
+import {
+  type Args,
+  integerOf,
+  noSuchKey,
+  optionOf,
+  parseCount,
+  syntaxError,
+} from "../arguments/arguments.ts";
+import {
+  type Command,
+  type CommandContext,
+  defineCommands,
+  type StoredResult,
+} from "../command.ts";
+import { keyAt, keysAt } from "../key-specs.ts";
 import { filledBy, inSlices } from "../long-reads.ts";
 import { rangeOfKey } from "../rights.ts";
-import { expiryCommands } from "./expiry.ts";
-import { objectCommand } from "./object.ts";
-import { listingCommands } from "./listing.ts";
-
-type Args = readonly Uint8Array[];
 
 const sameObjects = "ERR source and destination objects are the same";
 const noSuchDatabase = "ERR DB index is out of range";
@@ -196,48 +204,53 @@ function swapdb({ keySpace, notify }: CommandContext, args: Args): Reply {
   return "OK";
 }
 
-const group = "generic";
-const one = [1, 1, 1] as const;
-const two = [1, 2, 1] as const;
-const all = [1, -1, 1] as const;
-const none = [0, 0, 0] as const;
-
-export const keyCommands: readonly Command[] = [
-  ...expiryCommands,
-  ...listingCommands,
-  objectCommand,
-  { name: "del", arity: -2, group, flags: ["write"], keys: all, execute: del },
-  { name: "unlink", arity: -2, group, flags: ["write", "fast"], keys: all, execute: del },
+export const keyCommands: readonly Command[] = defineCommands("generic", [
+  {
+    name: "del",
+    arity: -2,
+    flags: ["write"],
+    keys: [keysAt(1, -1, "RM delete")],
+    tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+    execute: del,
+  },
+  {
+    name: "unlink",
+    arity: -2,
+    flags: ["write", "fast"],
+    keys: [keysAt(1, -1, "RM delete")],
+    tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+    execute: del,
+  },
   {
     name: "exists",
     arity: -2,
-    group,
     flags: ["readonly", "fast"],
-    keys: all,
+    keys: [keysAt(1, -1, "RO")],
+    tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+    keyUse: "lookup",
     execute: inSlices("exists", 0, exists),
   },
   {
     name: "touch",
     arity: -2,
-    group,
     flags: ["readonly", "fast"],
-    keys: all,
+    keys: [keysAt(1, -1, "RO")],
+    tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
     execute: inSlices("touch", 0, exists),
   },
   {
     name: "type",
     arity: 2,
-    group,
     flags: ["readonly", "fast"],
-    keys: one,
+    keys: "RO",
+    keyUse: "lookup",
     execute: ({ database }, [key]) => database.typeAlone(key as Uint8Array) ?? "none",
   },
   {
     name: "rename",
     arity: 3,
-    group,
     flags: ["write"],
-    keys: two,
+    keys: [keyAt(1, "RW access delete"), keyAt(2, "OW update")],
     execute(context, args) {
       renameTo(context, args, true);
       return "OK";
@@ -246,17 +259,15 @@ export const keyCommands: readonly Command[] = [
   {
     name: "renamenx",
     arity: 3,
-    group,
     flags: ["write", "fast"],
-    keys: two,
+    keys: [keyAt(1, "RW access delete"), keyAt(2, "OW insert")],
     execute: (context, args) => (renameTo(context, args, false) ? 1 : 0),
   },
   {
     name: "copy",
     arity: -3,
-    group,
     flags: ["write", "denyoom"],
-    keys: two,
+    keys: [keyAt(1, "RO access"), keyAt(2, "OW update")],
     rangesOf: rangesOfCopy,
     result: copyResult,
     execute: copy,
@@ -264,13 +275,35 @@ export const keyCommands: readonly Command[] = [
   {
     name: "move",
     arity: 3,
-    group,
     flags: ["write", "fast"],
-    keys: one,
+    keys: "RW access update",
     rangesOf: rangesOfMove,
     execute: move,
   },
-  { name: "flushdb", arity: -1, group, flags: ["write"], keys: none, execute: flushdb },
-  { name: "flushall", arity: -1, group, flags: ["write"], keys: none, execute: flushall },
-  { name: "swapdb", arity: 3, group, flags: ["write", "fast"], keys: none, execute: swapdb },
-];
+  {
+    name: "flushdb",
+    arity: -1,
+    flags: ["write"],
+    keys: [],
+    categories: ["keyspace", "dangerous"],
+    tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+    execute: flushdb,
+  },
+  {
+    name: "flushall",
+    arity: -1,
+    flags: ["write"],
+    keys: [],
+    categories: ["keyspace", "dangerous"],
+    tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+    execute: flushall,
+  },
+  {
+    name: "swapdb",
+    arity: 3,
+    flags: ["write", "fast"],
+    keys: [],
+    categories: ["keyspace", "dangerous"],
+    execute: swapdb,
+  },
+]);

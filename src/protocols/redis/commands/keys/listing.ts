@@ -1,18 +1,16 @@
 // Which keys there are: SCAN, KEYS, RANDOMKEY, DBSIZE.
 
 import { release03Level, totalLength, utf8 } from "../../../../base/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import type { Database } from "../../../../state/keyspace/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import { Glob } from "../../glob.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { latin1 } from "../arguments/arguments.ts";
-import { tooLarge } from "../limits.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, latin1 } from "../arguments/arguments.ts";
 import { parseCursor, parseScanOptions } from "../collections/scan.ts";
-import type { Moment } from "../long-reads.ts";
+import { type Command, type CommandContext, defineCommands, type Moment } from "../command.ts";
+import { tooLarge } from "../limits.ts";
 
-type Args = readonly Uint8Array[];
 type Scanned = [cursor: Uint8Array, keys: Args];
 
 /** Keys that KEYS reads in one go. */
@@ -110,19 +108,38 @@ function* scanStep(moment: Moment, cursor: Uint8Array, ...options: Args): ReadSt
   return (yield* moment.run("scan", [cursor, utf8("COUNT"), stepKeys, ...options])) as Scanned;
 }
 
-const group = "generic";
-const none = [0, 0, 0] as const;
-
-export const listingCommands: readonly Command[] = [
-  { name: "scan", arity: -2, group, flags: ["readonly"], keys: none, execute: scan },
-  { name: "keys", arity: 2, group, flags: ["readonly"], keys: none, execute: keys },
-  { name: "randomkey", arity: 1, group, flags: ["readonly"], keys: none, execute: randomkey },
+export const listingCommands: readonly Command[] = defineCommands("generic", [
+  {
+    name: "scan",
+    arity: -2,
+    flags: ["readonly"],
+    keys: [],
+    tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
+    execute: scan,
+  },
+  {
+    name: "keys",
+    arity: 2,
+    flags: ["readonly"],
+    keys: [],
+    categories: ["keyspace", "dangerous"],
+    tips: ["request_policy:all_shards", "nondeterministic_output_order"],
+    execute: keys,
+  },
+  {
+    name: "randomkey",
+    arity: 1,
+    flags: ["readonly"],
+    keys: [],
+    tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+    execute: randomkey,
+  },
   {
     name: "dbsize",
     arity: 1,
-    group,
     flags: ["readonly", "fast"],
-    keys: none,
+    keys: [],
+    tips: ["request_policy:all_shards", "response_policy:agg_sum"],
     execute: ({ database }) => database.liveKeyCount,
   },
-];
+]);

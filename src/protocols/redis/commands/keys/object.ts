@@ -10,29 +10,13 @@ import {
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { integerOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Command, type CommandDefinition, defineContainer } from "../command.ts";
+import { keyAt } from "../key-specs.ts";
 import { integersMax, isInteger } from "../sets/integer-sets.ts";
-import { parseSubcommand } from "../subcommands.ts";
-
-type Args = readonly Uint8Array[];
 
 export const noFrequency: string =
   "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that " +
   "when switching between policies at runtime LRU and LFU data will take some time to adjust.";
-
-const help = [
-  "OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-  "ENCODING <key>",
-  "    Return the name of the encoding that Redis would use for the value of <key>.",
-  "FREQ <key>",
-  "    Return how often <key> is used, under an LFU policy; not in transactions and scripts.",
-  "IDLETIME <key>",
-  "    Return the seconds since the last use of <key>; 0 in transactions and scripts.",
-  "REFCOUNT <key>",
-  "    Return the number of references to the value of <key>: always 1.",
-  "HELP",
-  "    Print this help.",
-];
 
 /** The longest string that Redis keeps beside its length. */
 const embeddedBytesMax = 44;
@@ -99,30 +83,44 @@ function encodingOf(database: Database, key: Uint8Array): string {
   }
 }
 
-const arities = { ENCODING: 3, FREQ: 3, HELP: 2, IDLETIME: 3, REFCOUNT: 3 };
-
-function object({ database }: CommandContext, args: Args): Reply {
-  const name = parseSubcommand("OBJECT", args, arities);
-  const [, key] = args;
-  if (key === undefined) {
-    return help;
-  }
-  if (!database.has(key)) {
-    return null;
-  }
-  if (name === "FREQ") {
-    throw new ErrorReply(noFrequency);
-  }
-  // Members know different times (admin/key-use.ts), and must all answer the same here.
-  return name === "ENCODING" ? utf8(encodingOf(database, key)) : name === "REFCOUNT" ? 1 : 0;
+function onKey(
+  name: string,
+  doc: string,
+  replyOf: (database: Database, key: Uint8Array) => Reply,
+): CommandDefinition {
+  return {
+    name,
+    arity: 3,
+    usage: "<key>",
+    doc,
+    tips: ["nondeterministic_output"],
+    execute: ({ database }, [, key]) =>
+      database.has(key as Uint8Array) ? replyOf(database, key as Uint8Array) : null,
+  };
 }
 
-export const objectCommand: Command = {
-  name: "object",
-  arity: -2,
-  group: "generic",
-  flags: ["readonly"],
-  keys: [2, 2, 1],
-  subcommands: arities,
-  execute: object,
-};
+export const objectCommand: Command = defineContainer(
+  "generic",
+  { name: "object", flags: ["readonly"], keys: [keyAt(2, "RO")], keyUse: "silentLookup" },
+  [
+    onKey(
+      "encoding",
+      "Return the name of the encoding that Redis would use for the value of <key>.",
+      (database, key) => utf8(encodingOf(database, key)),
+    ),
+    // Members know different figures (../../admin/key-use.ts), and must all answer the same here.
+    onKey(
+      "freq",
+      "Return how often <key> is used, under an LFU policy; not in transactions and scripts.",
+      () => {
+        throw new ErrorReply(noFrequency);
+      },
+    ),
+    onKey(
+      "idletime",
+      "Return the seconds since the last use of <key>; 0 in transactions and scripts.",
+      () => 0,
+    ),
+    onKey("refcount", "Return the number of references to the value of <key>: always 1.", () => 1),
+  ],
+);

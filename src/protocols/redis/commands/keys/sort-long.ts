@@ -1,6 +1,5 @@
 // SORT of very many elements for who only reads, in steps (commands/long-reads.ts).
 
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   allScores,
   ByteRun,
@@ -9,13 +8,14 @@ import {
   type TakePart,
   type Visit,
 } from "../../../../state/keyspace/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { CommandContext } from "../command.ts";
-import { forEachInSteps, lookUpInSteps, type Moment, visitUntil } from "../long-reads.ts";
+import type { CommandContext, Moment } from "../command.ts";
+import { forEachInSteps, lookUpInSteps, visitUntil } from "../long-reads.ts";
+import { scoredMembers } from "../sorted-sets/access.ts";
 import { type KeyPattern, listPart, lookUp, type SortOptions } from "./sort-options.ts";
 import { SortRows } from "./sort-rows.ts";
-import { scoredMembers } from "../sorted-sets/access.ts";
 
 const all = Number.MAX_SAFE_INTEGER;
 

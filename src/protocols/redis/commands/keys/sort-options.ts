@@ -2,10 +2,8 @@
 
 import { concatBytes } from "../../../../base/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
-
-type Args = readonly Uint8Array[];
 
 const [star, hyphen, greater] = [0x2a, 0x2d, 0x3e];
 
@@ -121,12 +119,7 @@ export function listPart(
   return [isReverse ? Math.max(0, end - limit) : offset, end];
 }
 
-/** Whether BY or GET may lead to other keys. */
-export function hasPattern(args: Args): boolean {
-  return patternOf(args) !== undefined;
-}
-
-/** The first one. */
+/** The first pattern of BY or GET that may lead to other keys. */
 export function patternOf(args: Args): Uint8Array | undefined {
   return args.find(
     (arg, at) => at > 1 && arg.includes(star) && /^(BY|GET)$/.test(optionOf(args[at - 1])),

@@ -11,15 +11,19 @@ import {
   WrongTypeError,
 } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { targetOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext, StoredResult } from "../command.ts";
+import { type Args, targetOf } from "../arguments/arguments.ts";
+import {
+  type Command,
+  type CommandContext,
+  defineCommands,
+  type StoredResult,
+} from "../command.ts";
+import { keyAt, unknownKeys } from "../key-specs.ts";
 import { inListedOrder } from "../sets/integer-sets.ts";
-import { sortLong } from "./sort-long.ts";
-import { hasPattern, listPart, lookUp, parseOptions, type SortOptions } from "./sort-options.ts";
-import { SortRows } from "./sort-rows.ts";
 import { scoredMembers } from "../sorted-sets/access.ts";
-
-type Args = readonly Uint8Array[];
+import { sortLong } from "./sort-long.ts";
+import { listPart, lookUp, parseOptions, patternOf, type SortOptions } from "./sort-options.ts";
+import { SortRows } from "./sort-rows.ts";
 
 /** Up to `limit` elements behind `offset` others, as they are stored. */
 function elementsOf(
@@ -196,26 +200,26 @@ function sortTarget(args: Args): Uint8Array | undefined {
   return targetOf(args, 1, { BY: 1, GET: 1, LIMIT: 2 });
 }
 
-export const sortCommands: readonly Command[] = [
+export const sortCommands: readonly Command[] = defineCommands("generic", [
   {
     name: "sort",
     arity: -2,
-    group: "generic",
-    flags: ["write", "denyoom", "movablekeys"],
-    keys: [1, 1, 1],
-    keysOf: (args) => [args[0], sortTarget(args)].filter((key) => key !== undefined),
+    flags: ["write", "denyoom"],
+    keys: [keyAt(1, "RO access"), unknownKeys("RO access"), unknownKeys("OW update")],
+    categories: ["list", "set", "sortedset", "dangerous"],
+    findKeys: (args) => [args[0], sortTarget(args)].filter((key) => key !== undefined),
     writes: (args) => sortTarget(args) !== undefined,
-    readsOthers: hasPattern,
+    keyPattern: patternOf,
     result: sortResult,
     execute: sort(false),
   },
   {
     name: "sort_ro",
     arity: -2,
-    group: "generic",
-    flags: ["readonly", "movablekeys"],
-    keys: [1, 1, 1],
-    readsOthers: hasPattern,
+    flags: ["readonly"],
+    keys: [keyAt(1, "RO access"), unknownKeys("RO access")],
+    categories: ["list", "set", "sortedset", "dangerous"],
+    keyPattern: patternOf,
     execute: sort(true),
   },
-];
+]);

@@ -4,18 +4,24 @@ import { ListElements } from "../../../../state/keyspace/index.ts";
 import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import {
+  type Args,
   mustBePositive,
   noSuchKey,
   optionOf,
   parseCount,
   syntaxError,
 } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { listSearchCommands } from "./search.ts";
-import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "../arguments/numbered-keys.ts";
+import { parseNumberedKeys, parsePopCount } from "../arguments/numbered-keys.ts";
+import {
+  type Command,
+  type CommandContext,
+  countBehindKey,
+  countOption,
+  defineCommands,
+} from "../command.ts";
+import { numberedKeys } from "../key-specs.ts";
 import { filledBy } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
+import { ltrimInChunks } from "./chunked.ts";
 
 export function listOf({ database }: CommandContext, key: Uint8Array): ListElements {
   return new ListElements(database.collection(key, "list"));
@@ -153,38 +159,77 @@ export function lmpop(context: CommandContext, args: Args): Reply {
   return key === undefined ? nullArray : [key, popFrom(context, key, limit, isLeft)];
 }
 
-const one = [1, 1, 1] as const;
-const fastWrite = ["write", "denyoom", "fast"] as const;
-const growing = ["write", "denyoom"] as const;
-const group = "list";
-
-export const listCommands: readonly Command[] = [
-  ...listSearchCommands,
-  { name: "lpush", arity: -3, group, flags: fastWrite, keys: one, execute: push(true, false) },
-  { name: "rpush", arity: -3, group, flags: fastWrite, keys: one, execute: push(false, false) },
-  { name: "lpushx", arity: -3, group, flags: fastWrite, keys: one, execute: push(true, true) },
-  { name: "rpushx", arity: -3, group, flags: fastWrite, keys: one, execute: push(false, true) },
-  { name: "lpop", arity: -2, group, flags: ["write", "fast"], keys: one, execute: pop(true) },
-  { name: "rpop", arity: -2, group, flags: ["write", "fast"], keys: one, execute: pop(false) },
+export const listCommands: readonly Command[] = defineCommands("list", [
+  {
+    name: "lpush",
+    arity: -3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW insert",
+    supplies: (args) => args.length - 1,
+    execute: push(true, false),
+  },
+  {
+    name: "rpush",
+    arity: -3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW insert",
+    supplies: (args) => args.length - 1,
+    execute: push(false, false),
+  },
+  {
+    name: "lpushx",
+    arity: -3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW insert",
+    execute: push(true, true),
+  },
+  {
+    name: "rpushx",
+    arity: -3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW insert",
+    execute: push(false, true),
+  },
+  {
+    name: "lpop",
+    arity: -2,
+    flags: ["write", "fast"],
+    keys: "RW access delete",
+    cost: countBehindKey,
+    execute: pop(true),
+  },
+  {
+    name: "rpop",
+    arity: -2,
+    flags: ["write", "fast"],
+    keys: "RW access delete",
+    cost: countBehindKey,
+    execute: pop(false),
+  },
   {
     name: "llen",
     arity: 2,
-    group,
     flags: ["readonly", "fast"],
-    keys: one,
+    keys: "RO",
     execute: (context, [key]) => listOf(context, key as Uint8Array).size,
   },
-  { name: "lindex", arity: 3, group, flags: ["readonly"], keys: one, execute: lindex },
-  { name: "lrange", arity: 4, group, flags: ["readonly"], keys: one, execute: lrange },
-  { name: "lset", arity: 4, group, flags: growing, keys: one, execute: lset },
-  { name: "ltrim", arity: 4, group, flags: ["write"], keys: one, execute: ltrim },
+  { name: "lindex", arity: 3, flags: ["readonly"], execute: lindex },
+  { name: "lrange", arity: 4, flags: ["readonly"], execute: lrange },
+  { name: "lset", arity: 4, flags: ["write", "denyoom"], execute: lset },
+  {
+    name: "ltrim",
+    arity: 4,
+    flags: ["write"],
+    keys: "RW delete",
+    inChunks: ltrimInChunks,
+    execute: ltrim,
+  },
   {
     name: "lmpop",
     arity: -4,
-    group,
-    flags: ["write", "movablekeys"],
-    keys: [0, 0, 0],
-    keysOf: numberedKeysAt(0),
+    flags: ["write"],
+    keys: [numberedKeys(1, "RW access delete")],
+    cost: countOption,
     execute: lmpop,
   },
-];
+]);

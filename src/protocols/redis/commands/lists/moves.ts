@@ -1,12 +1,17 @@
 // Moves from one list to another: LMOVE and RPOPLPUSH of one element, LMOVEM of several.
 
 import { ErrorReply, nullArray } from "../../resp/reply.ts";
-import { optionOf, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { isLeftEnd, listOf, notifyRemoval } from "./lists.ts";
+import { type Args, optionOf, syntaxError } from "../arguments/arguments.ts";
 import { parsePositiveCount } from "../arguments/numbered-keys.ts";
-
-type Args = readonly Uint8Array[];
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  countOption,
+  defineCommands,
+} from "../command.ts";
+import { keyAt } from "../key-specs.ts";
+import { isLeftEnd, listOf, notifyRemoval } from "./lists.ts";
 
 export interface ListEnds {
   readonly isFromLeft: boolean;
@@ -77,26 +82,32 @@ export function moveElement(
   return moveElements(context, keys, ends, oneElement)?.[0] ?? null;
 }
 
-const common = { group: "list", flags: ["write", "denyoom"], keys: [1, 2, 1] } as const;
+/** What all moves between lists have in common. */
+export const listMove: Pick<CommandDefinition, "flags" | "keys" | "supplies"> = {
+  flags: ["write", "denyoom"],
+  keys: [keyAt(1, "RW access delete"), keyAt(2, "RW insert")],
+  supplies: () => 1,
+};
 
-export const listMoveCommands: readonly Command[] = [
+export const listMoveCommands: readonly Command[] = defineCommands("list", [
   {
     name: "rpoplpush",
     arity: 3,
-    ...common,
+    ...listMove,
     execute: (context, args) => moveElement(context, args, rightToLeft),
   },
   {
     name: "lmove",
     arity: 5,
-    ...common,
+    ...listMove,
     execute: (context, args) => moveElement(context, args, parseListEnds(args)),
   },
   {
     name: "lmovem",
     arity: -5,
-    ...common,
+    ...listMove,
+    cost: countOption,
     execute: (context, args) =>
       moveElements(context, args, parseListEnds(args), parseListBatch(args.slice(4))) ?? nullArray,
   },
-];
+]);

@@ -6,11 +6,15 @@ import {
   type Matches,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { optionOf, parseCount, parseSignedCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import type { LongRead } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
+import {
+  type Args,
+  optionOf,
+  parseCount,
+  parseSignedCount,
+  syntaxError,
+} from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands, type LongRead } from "../command.ts";
+import { linsertInChunks, lremInChunks } from "./chunked.ts";
 
 const rankIsZero =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
@@ -205,34 +209,32 @@ function linsertnear(context: CommandContext, args: Args): Reply {
   return cursor ?? size;
 }
 
-const one = [1, 1, 1] as const;
-const group = "list";
-
-/**
- * LREM with a cursor and a limit on the elements that it looks at; the reply has the next cursor
- * too. Members send it for a removal in steps.
- */
-export const listRemovalCommand: Command = {
-  name: "lremsome",
-  arity: 6,
-  group,
-  flags: ["write"],
-  keys: one,
-  execute: lremsome,
-};
-
-/** The same for LINSERT. Its reply is the next cursor while the search must go on. */
-export const listInsertionCommand: Command = {
-  name: "linsertnear",
-  arity: 7,
-  group,
-  flags: ["write", "denyoom"],
-  keys: one,
-  execute: linsertnear,
-};
-
-export const listSearchCommands: readonly Command[] = [
-  { name: "lpos", arity: -3, group, flags: ["readonly"], keys: one, execute: lpos },
-  { name: "lrem", arity: 4, group, flags: ["write"], keys: one, execute: lrem },
-  { name: "linsert", arity: 5, group, flags: ["write", "denyoom"], keys: one, execute: linsert },
-];
+export const listSearchCommands: readonly Command[] = defineCommands("list", [
+  { name: "lpos", arity: -3, flags: ["readonly"], execute: lpos },
+  {
+    name: "lrem",
+    arity: 4,
+    flags: ["write"],
+    keys: "RW delete",
+    inChunks: lremInChunks,
+    execute: lrem,
+  },
+  {
+    name: "linsert",
+    arity: 5,
+    flags: ["write", "denyoom"],
+    keys: "RW insert",
+    inChunks: linsertInChunks,
+    execute: linsert,
+  },
+  // LREM with a cursor and a limit on the elements that it compares. It answers the next cursor.
+  { name: "lremsome", arity: 6, flags: ["write"], traits: ["internal"], execute: lremsome },
+  // The same for LINSERT. Its reply is the next cursor while the search must go on.
+  {
+    name: "linsertnear",
+    arity: 7,
+    flags: ["write", "denyoom"],
+    traits: ["internal"],
+    execute: linsertnear,
+  },
+]);

@@ -3,14 +3,18 @@
 
 import { equalBytes, utf8 } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { integerMin, parseCount, syntaxError } from "../arguments/arguments.ts";
-import { parseBit } from "../strings/bitmaps.ts";
+import {
+  type Args,
+  integerMin,
+  optionOf,
+  parseCount,
+  syntaxError,
+} from "../arguments/arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
-import { parseFieldOptions } from "../hashes/field-options.ts";
 import { expireSyntax } from "../hashes/expiry.ts";
+import { parseFieldOptions } from "../hashes/field-options.ts";
+import { parseBit } from "../strings/bitmaps.ts";
 import type { Overrides } from "./override.ts";
-
-type Args = readonly Uint8Array[];
 
 /** Where the current command refuses its arguments, `instead` answers or throws. */
 function onRefusal(
@@ -89,6 +93,8 @@ export const argumentChecks: Overrides = {
   hpexpireat: withLaterWords,
   lpos: (current) => withLeastInteger(current, (at) => at > 1),
   lrem: (current) => withLeastInteger(current, (at) => at === 1),
+  // At the quota a script heard of that before it heard of an unknown subcommand.
+  xgroup: () => ({ isTakenWhenFull: ([subcommand]) => !optionOf(subcommand).startsWith("CREATE") }),
   xread: (current) => onRefusal(current, refusedStreamRead),
   xreadgroup: (current) => onRefusal(current, refusedStreamRead),
 };

@@ -3,16 +3,21 @@
 
 import { ErrorReply } from "../../resp/reply.ts";
 import { floatOf } from "../arguments/arguments.ts";
-import { blockingCommands } from "../blocking/blocking.ts";
-import type { Command } from "../command.ts";
 import {
   type FloatSyntax,
   timeoutIsNegative,
   timeoutIsNoFloat,
   withFloatSyntax,
 } from "../arguments/floats.ts";
+import type { Command } from "../command.ts";
 import { geoCommands } from "../geo/geo.ts";
+import { geoSearchCommands } from "../geo/search-commands.ts";
 import { sortCommands } from "../keys/sort.ts";
+import { blockingListCommands } from "../lists/blocking.ts";
+import { blockingSortedSetCommands } from "../sorted-sets/blocking.ts";
+import { rangeCommands } from "../sorted-sets/by-range.ts";
+import { combiningCommands } from "../sorted-sets/combined.ts";
+import { sampleCommands } from "../sorted-sets/sample.ts";
 import { sortedSetCommands } from "../sorted-sets/sorted-sets.ts";
 import type { Overrides } from "./override.ts";
 
@@ -46,14 +51,16 @@ function withEarlierSyntax(current: Command): Partial<Command> {
 }
 
 const names = [
-  ...[blockingCommands, geoCommands, sortCommands, sortedSetCommands]
-    .flat()
+  ...[
+    [blockingListCommands, blockingSortedSetCommands, geoCommands, geoSearchCommands, sortCommands],
+    [sortedSetCommands, rangeCommands, combiningCommands, sampleCommands],
+  ]
+    .flat(2)
     .map(({ name }) => name),
   "hincrbyfloat",
   "incrbyfloat",
   "increx",
   "zmove",
-  "zremsomebyscore",
 ];
 
 export const floats: Overrides = Object.fromEntries(names.map((name) => [name, withEarlierSyntax]));

@@ -10,9 +10,9 @@ import {
 import { RedisFunction, RedisLibrary } from "../../../../wire/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { latin1 } from "../arguments/arguments.ts";
+import type { ScriptSurroundings } from "../command.ts";
 import type { Library, LoadedLibrary } from "./script-engine.ts";
 import { libraryHeaderOf } from "./script-header.ts";
-import type { ScriptSurroundings } from "./script-runner.ts";
 
 /** A library that is not stored yet. */
 export interface NewLibrary extends LoadedLibrary {

@@ -5,19 +5,17 @@
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import { Glob } from "../../glob.ts";
-import { RdbFormatError, type UnpackingMeter } from "../../rdb/rdb-reader.ts";
 import { libraryBytes, readLibraries } from "../../rdb/libraries.ts";
+import { RdbFormatError, type UnpackingMeter } from "../../rdb/rdb-reader.ts";
 import { contentOfDump, dumpOf } from "../../rdb/value.ts";
 import { ErrorReply, MapReply, type Reply, SetReply } from "../../resp/reply.ts";
-import { latin1, optionOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { FunctionLibraries, loadLibrary } from "./functions-libraries.ts";
+import { type Args, latin1, optionOf } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands, defineContainer } from "../command.ts";
 import { AbortingError, noRoomForCode } from "../limits.ts";
+import { subcommandSyntaxError } from "../spec.ts";
+import { FunctionLibraries, loadLibrary } from "./functions-libraries.ts";
 import { libraryHeaderOf } from "./script-header.ts";
-import { hostFor, parseScriptArguments, runsScript, scriptModeOf } from "./script-runner.ts";
-import { commandOf, subcommandSyntaxError } from "../subcommands.ts";
-
-type Args = readonly Uint8Array[];
+import { hostFor, parseScriptArguments, scriptCommand, scriptModeOf } from "./script-runner.ts";
 
 /** Steps for loading what one RESTORE brings. */
 const restoreStepsMax = 50_000_000;
@@ -42,7 +40,7 @@ function call(isReadOnlyCommand: boolean): Command["execute"] {
 }
 
 function load({ keySpace, scripts }: CommandContext, args: Args): Reply {
-  const options = args.slice(0, -1);
+  const options = args.slice(1, -1);
   const unknown = options.find((option) => optionOf(option) !== "REPLACE");
   if (unknown !== undefined) {
     throw new ErrorReply(`ERR Unknown option given: ${fromUtf8(unknown)}`);
@@ -60,16 +58,17 @@ function load({ keySpace, scripts }: CommandContext, args: Args): Reply {
   return utf8(name);
 }
 
-function remove({ keySpace }: CommandContext, [name]: Args): Reply {
+function remove({ keySpace }: CommandContext, [, name]: Args): Reply {
   if (!new FunctionLibraries(keySpace).delete(latin1(name as Uint8Array))) {
     throw new ErrorReply("ERR Library not found");
   }
   return "OK";
 }
 
-function flush({ keySpace }: CommandContext, [mode, ...others]: Args, typed: Uint8Array): Reply {
-  if (others.length > 0) {
-    throw subcommandSyntaxError("FUNCTION", typed);
+function flush({ keySpace }: CommandContext, args: Args): Reply {
+  const [, mode] = args;
+  if (args.length > 2) {
+    throw subcommandSyntaxError("FUNCTION", args);
   }
   if (mode !== undefined && !["ASYNC", "SYNC"].includes(optionOf(mode))) {
     throw new ErrorReply("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
@@ -103,7 +102,7 @@ function parseListOptions(args: Args): ListOptions {
 }
 
 function list({ keySpace, work }: CommandContext, args: Args): Reply {
-  const { pattern, withCode } = parseListOptions(args);
+  const { pattern, withCode } = parseListOptions(args.slice(1));
   const glob =
     pattern === undefined ? undefined : new Glob(utf8(latin1(pattern).toLowerCase()), work);
   const libraries = new FunctionLibraries(keySpace);
@@ -162,13 +161,10 @@ function parseDump(dumped: Uint8Array, meter: UnpackingMeter): readonly Uint8Arr
   }
 }
 
-function restore(
-  { keySpace, scripts }: CommandContext,
-  [dumped, policyName, ...others]: Args,
-  typed: Uint8Array,
-): Reply {
-  if (others.length > 0) {
-    throw subcommandSyntaxError("FUNCTION", typed);
+function restore({ keySpace, scripts }: CommandContext, args: Args): Reply {
+  const [, dumped, policyName] = args;
+  if (args.length > 3) {
+    throw subcommandSyntaxError("FUNCTION", args);
   }
   const policy = policyName === undefined ? "APPEND" : optionOf(policyName);
   if (!["APPEND", "REPLACE", "FLUSH"].includes(policy)) {
@@ -207,57 +203,79 @@ function kill(): never {
   throw new ErrorReply("NOTBUSY No scripts in execution right now.");
 }
 
-const help = [
-  "FUNCTION <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-  "DELETE <library>",
-  "    Delete a library with all its functions.",
-  "DUMP",
-  "    Return all libraries as bytes that RESTORE takes.",
-  "FLUSH [ASYNC|SYNC]",
-  "    Delete all libraries.",
-  "KILL",
-  "    Refused: a function ends by itself, since its steps are bounded.",
-  "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
-  "    Tell the libraries and their functions.",
-  "LOAD [REPLACE] <code>",
-  "    Store a library, whose first line is like '#!lua name=mylib'.",
-  "RESTORE <bytes> [FLUSH|APPEND|REPLACE]",
-  "    Store libraries that DUMP returned: in place of all others, beside them, or also in place of",
-  "    those of the same names. APPEND unless told.",
-  "STATS",
-  "    Tell how many libraries and functions there are.",
-  "HELP",
-  "    Print this help.",
-];
-
-const functionCommand: Command = {
-  ...commandOf("function", {
-    DELETE: { arity: 3, writes: true, execute: remove },
-    DUMP: { arity: 2, execute: dump },
-    FLUSH: { arity: -2, writes: true, execute: flush },
-    HELP: { arity: 2, execute: () => help },
-    KILL: { arity: 2, execute: kill },
-    LIST: { arity: -2, execute: list },
-    LOAD: { arity: -3, writes: true, execute: load },
-    RESTORE: { arity: -3, writes: true, execute: restore },
-    STATS: { arity: 2, execute: stats },
-  }),
-  group: "scripting",
-  flags: ["write", "noscript"],
-};
+const changesLibraries = {
+  flags: ["write"],
+  categories: ["scripting", "write"],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+} as const;
 
 export const functionCommands: readonly Command[] = [
-  functionCommand,
-  {
-    ...runsScript,
-    name: "fcall",
-    flags: ["write", "noscript", "movablekeys"],
-    execute: call(false),
-  },
-  {
-    ...runsScript,
-    name: "fcall_ro",
-    flags: ["readonly", "noscript", "movablekeys"],
-    execute: call(true),
-  },
+  defineContainer("scripting", { name: "function", flags: ["noscript"] }, [
+    {
+      name: "delete",
+      arity: 3,
+      ...changesLibraries,
+      usage: "<library>",
+      doc: "Delete a library with all its functions.",
+      execute: remove,
+    },
+    {
+      name: "dump",
+      arity: 2,
+      doc: "Return all libraries as bytes that RESTORE takes.",
+      execute: dump,
+    },
+    {
+      name: "flush",
+      arity: -2,
+      ...changesLibraries,
+      usage: "[ASYNC|SYNC]",
+      doc: "Delete all libraries.",
+      execute: flush,
+    },
+    {
+      name: "kill",
+      arity: 2,
+      tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
+      doc: "Refused: a function ends by itself, since its steps are bounded.",
+      execute: kill,
+    },
+    {
+      name: "list",
+      arity: -2,
+      tips: ["nondeterministic_output_order"],
+      usage: "[LIBRARYNAME <pattern>] [WITHCODE]",
+      doc: "Tell the libraries and their functions.",
+      execute: list,
+    },
+    {
+      name: "load",
+      arity: -3,
+      ...changesLibraries,
+      usage: "[REPLACE] <code>",
+      doc: "Store a library, whose first line is like '#!lua name=mylib'.",
+      execute: load,
+    },
+    {
+      name: "restore",
+      arity: -3,
+      ...changesLibraries,
+      usage: "<bytes> [FLUSH|APPEND|REPLACE]",
+      doc:
+        "Store libraries that DUMP returned: in place of all others, beside them, or also in place of\n" +
+        "those of the same names. APPEND unless told.",
+      execute: restore,
+    },
+    {
+      name: "stats",
+      arity: 2,
+      tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+      doc: "Tell how many libraries and functions there are.",
+      execute: stats,
+    },
+  ]),
+  ...defineCommands("scripting", [
+    scriptCommand("fcall", false, call),
+    scriptCommand("fcall_ro", true, call),
+  ]),
 ];

@@ -3,7 +3,8 @@
 import { emptyBytes, fromUtf8, totalLength, utf8 } from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply, VerbatimReply } from "../../resp/reply.ts";
-import { optionOf } from "../arguments/arguments.ts";
+import { type Args, optionOf } from "../arguments/arguments.ts";
+import type { ScriptClient } from "../command.ts";
 import { abortAt, AbortingError } from "../limits.ts";
 import {
   allChannels,
@@ -11,9 +12,6 @@ import {
   type QueryKind,
   type QueryResult,
 } from "./member-queries.ts";
-import { notAllowed, unknown, wrongArity } from "./script-errors.ts";
-
-type Args = readonly Uint8Array[];
 
 interface Asker {
   readonly queries: MemberQueries;
@@ -38,31 +36,28 @@ function ask(
   return result;
 }
 
-export function infoInScript(asker: Asker, sections: Args): Reply {
+export function infoInScript({ surroundings: asker }: ScriptClient, sections: Args): Reply {
   // No section is named like the dash, and its words must not be taken for several.
   const names = sections.map((each) => /^[A-Z]+$/.exec(optionOf(each))?.[0] ?? "-");
   const result = ask(asker, "info", utf8(names.join(" ")));
   return result ? new VerbatimReply(fromUtf8(result.texts[0] ?? emptyBytes)) : unanswered;
 }
 
-export function pubsubInScript(asker: Asker, [subcommand, ...args]: Args): Reply {
-  const name = optionOf(subcommand).toLowerCase();
-  switch (name) {
-    case "numsub":
-    case "shardnumsub": {
-      const counts = args.flatMap((channel) => [channel, ask(asker, name, channel)?.count]);
-      return counts.every((each) => each !== undefined) ? counts : unanswered;
-    }
-    case "channels":
-    case "shardchannels":
-      return args.length > 1
-        ? tooManyPatterns(name.toUpperCase())
-        : (ask(asker, name, args[0] ?? allChannels)?.texts ?? unanswered);
-    case "numpat":
-      return args.length > 0 ? wrongArity : (ask(asker, name, emptyBytes)?.count ?? unanswered);
-    default:
-      return name === "help" ? notAllowed : unknown;
-  }
+/** PUBSUB NUMSUB and SHARDNUMSUB. */
+export function askCounts(asker: Asker, kind: QueryKind, channels: Args): Reply {
+  const counts = channels.flatMap((channel) => [channel, ask(asker, kind, channel)?.count]);
+  return counts.every((each) => each !== undefined) ? counts : unanswered;
+}
+
+/** PUBSUB CHANNELS and SHARDCHANNELS. */
+export function askChannels(asker: Asker, kind: QueryKind, patterns: Args): Reply {
+  return patterns.length > 1
+    ? tooManyPatterns(kind.toUpperCase())
+    : (ask(asker, kind, patterns[0] ?? allChannels)?.texts ?? unanswered);
+}
+
+export function askPatternCount(asker: Asker): Reply {
+  return ask(asker, "numpat", emptyBytes)?.count ?? unanswered;
 }
 
 /** How many clients a message would reach. */

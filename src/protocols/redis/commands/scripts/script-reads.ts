@@ -2,15 +2,14 @@
 // scripts have no such client, so calls are kept as they are, and searched for keys on request.
 
 import { totalLength } from "../../../../base/index.ts";
-import type { Command } from "../command.ts";
-import { keysOf } from "../rights.ts";
+import { type CommandSpec, keysOf } from "../spec.ts";
 
 const keptBytesMax = 4 * 1024 * 1024;
 /** What an argument takes beside its bytes, about. */
 const argumentOverheadBytes = 100;
 
 interface Call {
-  readonly command: Command;
+  readonly command: CommandSpec;
   readonly args: readonly Uint8Array[];
 }
 
@@ -20,7 +19,7 @@ export class ScriptReads {
   #current: Call[] | "tooMany" | undefined;
   #sizeBytes = 0;
 
-  add(command: Command, args: readonly Uint8Array[]): void {
+  add(command: CommandSpec, args: readonly Uint8Array[]): void {
     this.#sizeBytes += totalLength(args) + args.length * argumentOverheadBytes;
     this.#current = this.#sizeBytes > keptBytesMax ? "tooMany" : (this.#current ?? []);
     if (this.#current !== "tooMany") {

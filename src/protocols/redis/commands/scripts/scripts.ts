@@ -7,19 +7,23 @@ import { utf8 } from "../../../../base/index.ts";
 import { type Database, noMarks, scriptDatabase } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { latin1, optionOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import {
+  type Command,
+  type CommandContext,
+  defineCommand,
+  defineCommands,
+  defineContainer,
+} from "../command.ts";
 import { noRoomForCode } from "../limits.ts";
-import { everything } from "../rights.ts";
 import type { Script } from "./script-engine.ts";
 import { scriptHeaderOf } from "./script-header.ts";
 import {
   hostFor,
   parseScriptArguments,
-  runsScript,
   type ScriptArguments,
+  scriptCommand,
   scriptModeOf,
 } from "./script-runner.ts";
-import { commandOf } from "../subcommands.ts";
 
 const noScript = "NOSCRIPT No matching script. Please use EVAL.";
 
@@ -112,21 +116,7 @@ function evaluateStored(isReadOnly: boolean): Command["execute"] {
   };
 }
 
-const help = [
-  "SCRIPT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-  "EXISTS <sha1> [<sha1> ...]",
-  "    Tell which of the scripts are known.",
-  "FLUSH [ASYNC|SYNC]",
-  "    Forget all scripts.",
-  "KILL",
-  "    Refused: a script ends by itself, since its steps are bounded.",
-  "LOAD <script>",
-  "    Store a script without running it.",
-  "HELP",
-  "    Print this help.",
-];
-
-const load: Command["execute"] = (context, [text = new Uint8Array()]) => {
+const load: Command["execute"] = (context, [, text = new Uint8Array()]) => {
   if (context.scripts.isFull) {
     throw noRoomForCode;
   }
@@ -135,14 +125,14 @@ const load: Command["execute"] = (context, [text = new Uint8Array()]) => {
   return utf8(sha1);
 };
 
-const exists: Command["execute"] = ({ keySpace }, hashes) => {
+const exists: Command["execute"] = ({ keySpace }, [, ...hashes]) => {
   const stored = keySpace.database(scriptDatabase);
   return hashes.map((hash) => (stored.has(utf8(latin1(hash).toLowerCase())) ? 1 : 0));
 };
 
 const flush: Command["execute"] = ({ keySpace }, args) => {
-  const [mode] = args;
-  if (mode !== undefined && (args.length > 1 || !["ASYNC", "SYNC"].includes(optionOf(mode)))) {
+  const [, mode] = args;
+  if (mode !== undefined && (args.length > 2 || !["ASYNC", "SYNC"].includes(optionOf(mode)))) {
     throw new ErrorReply("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
   }
   keySpace.clear(scriptDatabase);
@@ -153,58 +143,78 @@ const kill: Command["execute"] = () => {
   throw new ErrorReply("NOTBUSY No scripts in execution right now.");
 };
 
-const scriptCommand: Command = {
-  ...commandOf("script", {
-    EXISTS: { arity: -3, execute: exists },
-    FLUSH: { arity: -2, writes: true, execute: flush },
-    HELP: { arity: 2, execute: () => help },
-    KILL: { arity: 2, execute: kill },
-    LOAD: { arity: 3, writes: true, execute: load },
-  }),
-  group: "scripting",
-  flags: ["write", "noscript"],
-  // Clients load a script before they run it, whichever keys it is for.
-  rangesOf: (_, [name]) => (["LOAD", "EXISTS"].includes(optionOf(name)) ? [] : [everything]),
-};
-
 /** Sent by a member for a script that it has run as a read. */
-export const storeScriptCommand: Command = {
+export const storeScriptCommand: Command = defineCommand("scripting", {
   name: "storescript",
   arity: 2,
-  group: "scripting",
   flags: ["write", "noscript"],
-  keys: [0, 0, 0],
+  traits: ["internal", "notPaused"],
+  keys: [],
   execute(context, [text = new Uint8Array()]) {
     store(context, context.scripts.engine.sha1Of(text), text, false);
     return "OK";
   },
-};
+});
+
+/** Clients load a script before they run it, whichever keys it is for. */
+const needsNoKeys = () => [];
+
+export const scriptContainer: Command = defineContainer(
+  "scripting",
+  { name: "script", flags: ["noscript"], traits: ["readsScriptCache"] },
+  [
+    {
+      name: "exists",
+      arity: -3,
+      tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
+      usage: "<sha1> [<sha1> ...]",
+      doc: "Tell which of the scripts are known.",
+      rangesOf: needsNoKeys,
+      execute: exists,
+    },
+    {
+      name: "flush",
+      arity: -2,
+      flags: ["write"],
+      tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+      usage: "[ASYNC|SYNC]",
+      doc: "Forget all scripts.",
+      execute: flush,
+    },
+    {
+      name: "kill",
+      arity: 2,
+      tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
+      doc: "Refused: a script ends by itself, since its steps are bounded.",
+      execute: kill,
+    },
+    {
+      name: "load",
+      arity: 3,
+      flags: ["write"],
+      tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+      usage: "<script>",
+      doc: "Store a script without running it.",
+      rangesOf: needsNoKeys,
+      execute: load,
+    },
+  ],
+);
 
 export const scriptCommands: readonly Command[] = [
-  {
-    ...runsScript,
-    name: "eval",
-    flags: ["write", "noscript", "movablekeys"],
-    writes: ([text = new Uint8Array()]) => !readsOnly(text),
-    execute: evaluate(false),
-  },
-  {
-    ...runsScript,
-    name: "evalsha",
-    flags: ["write", "noscript", "movablekeys"],
-    execute: evaluateStored(false),
-  },
-  {
-    ...runsScript,
-    name: "eval_ro",
-    flags: ["readonly", "noscript", "movablekeys"],
-    execute: evaluate(true),
-  },
-  {
-    ...runsScript,
-    name: "evalsha_ro",
-    flags: ["readonly", "noscript", "movablekeys"],
-    execute: evaluateStored(true),
-  },
-  scriptCommand,
+  ...defineCommands("scripting", [
+    {
+      ...scriptCommand("eval", false, evaluate),
+      traits: ["debuggable"],
+      writes: ([text = new Uint8Array()]) => !readsOnly(text),
+    },
+    { ...scriptCommand("evalsha", false, evaluateStored), traits: ["debuggable"] },
+    { ...scriptCommand("eval_ro", true, evaluate), traits: ["debuggable"] },
+    {
+      ...scriptCommand("evalsha_ro", true, evaluateStored),
+      traits: ["debuggable", "readsScriptCache"],
+    },
+  ]),
+  scriptContainer,
+  storeScriptCommand,
 ];

@@ -1,7 +1,6 @@
 // What sets have in common, together, and apart: SINTER, SUNION, SDIFF, and what stores the result.
 
 import { utf8 } from "../../../../base/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   type Algebra,
   isWorthMerging,
@@ -9,15 +8,22 @@ import {
   SetMembers,
   unionOf,
 } from "../../../../state/keyspace/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import { type Reply, SetReply } from "../../resp/reply.ts";
-import { latin1 } from "../arguments/arguments.ts";
+import { type Args, latin1 } from "../arguments/arguments.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommands,
+  type Moment,
+} from "../command.ts";
+import { keyAt, keysAt } from "../key-specs.ts";
+import { filledBy } from "../long-reads.ts";
 import { inPlaceOf, noteStored } from "../sorted-sets/combined-in-place.ts";
 import { expectCombined } from "../sorted-sets/combined-sources.ts";
-import type { Command, CommandContext } from "../command.ts";
 import { inListedOrder, ListedMembers } from "./integer-sets.ts";
-import { filledBy, type Moment } from "../long-reads.ts";
 
-type Args = readonly Uint8Array[];
 type Sets = readonly SetMembers[];
 type Combine = (sets: Sets) => Uint8Array[];
 
@@ -110,25 +116,24 @@ function* lookUp(
   } while (latin1(cursor) !== "0");
 }
 
-function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[] {
-  const read: Command = {
+function commandsOf(name: string, combine: Combine, algebra: Algebra): CommandDefinition[] {
+  const read: CommandDefinition = {
     name,
     arity: -2,
-    group: "set",
     flags: ["readonly"],
-    keys: [1, -1, 1],
+    keys: [keysAt(1, -1, "RO access")],
+    tips: ["nondeterministic_output_order"],
     execute(context, keys) {
       const sets = setsOf(context, keys);
       const large = readLarge(context, keys, sets, algebra);
       return large === undefined ? new SetReply(inListedOrder(context, combine(sets))) : large;
     },
   };
-  const store: Command = {
+  const store: CommandDefinition = {
     name: `${name}store`,
     arity: -3,
-    group: "set",
     flags: ["write", "denyoom"],
-    keys: [1, -1, 1],
+    keys: [keyAt(1, "OW update"), keysAt(2, -1, "RO access")],
     result: (context, [target, ...keys]) => ({
       target: target as Uint8Array,
       targetIndex: context.databaseIndex,
@@ -165,8 +170,8 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
   return [read, store];
 }
 
-export const setAlgebraCommands: readonly Command[] = [
+export const setAlgebraCommands: readonly Command[] = defineCommands("set", [
   ...commandsOf("sinter", (sets) => intersection(sets), "intersection"),
   ...commandsOf("sunion", unionOf, "union"),
   ...commandsOf("sdiff", difference, "difference"),
-];
+]);

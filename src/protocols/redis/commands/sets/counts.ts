@@ -2,14 +2,13 @@
 
 import { SetMembers, unionOf } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { parseNumberedKeys } from "../arguments/numbered-keys.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
+import { numberedKeys } from "../key-specs.ts";
 import { countLarge } from "../sorted-sets/combined-count.ts";
 import { Source, withWeights } from "../sorted-sets/combined-sources.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { numberedKeysAt, parseNumberedKeys } from "../arguments/numbered-keys.ts";
 import { type FoundMembers, intersection, readLarge, setsOf } from "./algebra.ts";
-
-type Args = readonly Uint8Array[];
 
 const negativeLimit = "ERR LIMIT can't be negative";
 
@@ -127,16 +126,10 @@ function sdiffcard(context: CommandContext, args: Args): Reply {
     : long;
 }
 
-const common = {
-  arity: -3,
-  group: "set",
-  flags: ["readonly", "movablekeys"],
-  keys: [0, 0, 0],
-  keysOf: numberedKeysAt(0),
-} as const;
+const common = { arity: -3, flags: ["readonly"], keys: [numberedKeys(1, "RO access")] } as const;
 
-export const setCountCommands: readonly Command[] = [
+export const setCountCommands: readonly Command[] = defineCommands("set", [
   { name: "sintercard", execute: sintercard, ...common },
   { name: "sunioncard", execute: sunioncard, ...common },
   { name: "sdiffcard", execute: sdiffcard, ...common },
-];
+]);

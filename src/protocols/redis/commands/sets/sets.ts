@@ -1,17 +1,16 @@
 // Sets: members one by one, and at random.
 
-import { equalBytes } from "../../../../base/index.ts";
+import { equalBytes, utf8 } from "../../../../base/index.ts";
 import { SetMembers, type TakePart, type Visit } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply, SetReply } from "../../resp/reply.ts";
-import { mustBePositive, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { inListedOrder, ListedMembers } from "./integer-sets.ts";
+import { type Args, mustBePositive, parseCount, syntaxError } from "../arguments/arguments.ts";
 import { type Sample, sampleLong } from "../collections/random-long.ts";
 import { parseRandomCount, randomRank, randomRanks } from "../collections/random-ranks.ts";
-import { setAlgebraCommands } from "./algebra.ts";
+import { emptyScan, parseCursor, parseScanOptions, scannedWhole } from "../collections/scan.ts";
+import { type Command, type CommandContext, countBehindKey, defineCommands } from "../command.ts";
+import { keyAt } from "../key-specs.ts";
 import { filledBy, inSlices } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
+import { inListedOrder, integersOf, ListedMembers } from "./integer-sets.ts";
 
 function setOf({ database }: CommandContext, key: Uint8Array | undefined): SetMembers {
   return new SetMembers(database.collection(key as Uint8Array, "set"));
@@ -137,44 +136,52 @@ function srandmember(context: CommandContext, args: Args): Reply {
   return limit === undefined ? (members[0] as Uint8Array) : members;
 }
 
-const one = [1, 1, 1] as const;
-const fastRead = ["readonly", "fast"] as const;
-const fastWrite = ["write", "fast"] as const;
-const group = "set";
+function sscan(context: CommandContext, args: Args): Reply {
+  const { database, work } = context;
+  const [key, position, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  const cursor = parseCursor(position);
+  const set = new SetMembers(database.collection(key, "set"));
+  if (!database.has(key)) {
+    return emptyScan;
+  }
+  const { limit, matches } = parseScanOptions(rest, work);
+  const integers = cursor === 0n ? integersOf(context, set) : undefined;
+  if (integers !== undefined) {
+    return [utf8("0"), integers.filter(matches)];
+  }
+  // One more than there are, so that the end is seen.
+  const atOnce = set.size <= scannedWhole ? scannedWhole + 1 : limit;
+  const { cursor: next, members } = set.scan(Number(cursor), atOnce);
+  return [utf8(String(next)), members.filter(matches)];
+}
 
-export const setCommands: readonly Command[] = [
-  ...setAlgebraCommands,
+export const setCommands: readonly Command[] = defineCommands("set", [
   {
     name: "sadd",
     arity: -3,
-    group,
     flags: ["write", "denyoom", "fast"],
-    keys: one,
+    keys: "RW insert",
     execute: sadd,
   },
-  { name: "srem", arity: -3, group, flags: fastWrite, keys: one, execute: srem },
+  { name: "srem", arity: -3, flags: ["write", "fast"], keys: "RW delete", execute: srem },
   {
     name: "scard",
     arity: 2,
-    group,
-    flags: fastRead,
-    keys: one,
+    flags: ["readonly", "fast"],
+    keys: "RO",
     execute: (context, [key]) => setOf(context, key).size,
   },
   {
     name: "sismember",
     arity: 3,
-    group,
-    flags: fastRead,
-    keys: one,
+    flags: ["readonly", "fast"],
+    keys: "RO",
     execute: (context, [key, member]) => (setOf(context, key).has(member as Uint8Array) ? 1 : 0),
   },
   {
     name: "smismember",
     arity: -3,
-    group,
-    flags: fastRead,
-    keys: one,
+    flags: ["readonly", "fast"],
     execute: inSlices("smismember", 1, (context, [key, ...members]) => {
       const set = setOf(context, key);
       return members.map((member) => (set.has(member) ? 1 : 0));
@@ -183,9 +190,8 @@ export const setCommands: readonly Command[] = [
   {
     name: "smembers",
     arity: 2,
-    group,
     flags: ["readonly"],
-    keys: one,
+    tips: ["nondeterministic_output_order"],
     execute(context, [key]) {
       const set = setOf(context, key);
       if (context.isInScript || !set.isVisitable) {
@@ -195,7 +201,34 @@ export const setCommands: readonly Command[] = [
       return filledBy(context, [set.visitOf(members.add)], () => members.replyAfter([]));
     },
   },
-  { name: "smove", arity: 4, group, flags: fastWrite, keys: [1, 2, 1], execute: smove },
-  { name: "spop", arity: -2, group, flags: fastWrite, keys: one, execute: spop },
-  { name: "srandmember", arity: -2, group, flags: ["readonly"], keys: one, execute: srandmember },
-];
+  {
+    name: "smove",
+    arity: 4,
+    flags: ["write", "fast"],
+    keys: [keyAt(1, "RW access delete"), keyAt(2, "RW insert")],
+    execute: smove,
+  },
+  {
+    name: "spop",
+    arity: -2,
+    flags: ["write", "fast"],
+    keys: "RW access delete",
+    tips: ["nondeterministic_output"],
+    cost: countBehindKey,
+    execute: spop,
+  },
+  {
+    name: "srandmember",
+    arity: -2,
+    flags: ["readonly"],
+    tips: ["nondeterministic_output"],
+    execute: srandmember,
+  },
+  {
+    name: "sscan",
+    arity: -3,
+    flags: ["readonly"],
+    tips: ["nondeterministic_output"],
+    execute: sscan,
+  },
+]);

@@ -5,8 +5,15 @@ import { allScores, type ScoredMembers } from "../../../../state/keyspace/index.
 import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
 import { formatDouble } from "../../resp/doubles.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { parseCount } from "../arguments/arguments.ts";
-import type { Command, CommandContext, StoredResult } from "../command.ts";
+import { type Args, parseCount } from "../arguments/arguments.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommands,
+  type StoredResult,
+} from "../command.ts";
+import { keyAt } from "../key-specs.ts";
 import { filledBy } from "../long-reads.ts";
 import {
   membersReply,
@@ -15,6 +22,7 @@ import {
   scoredMembers,
   storeMembers,
 } from "./access.ts";
+import { removeNamesInChunks, removeRanksInChunks, removeScoresInChunks } from "./chunked.ts";
 import {
   countPart,
   listPart,
@@ -25,18 +33,11 @@ import {
   type RangeQuery,
 } from "./ranges.ts";
 
-type Args = readonly Uint8Array[];
-
-const one = [1, 1, 1] as const;
-const group = "sortedset";
-
-function rangeCommand(name: string, form: RangeForm): Command {
+function rangeCommand(name: string, form: RangeForm): CommandDefinition {
   return {
     name,
     arity: -4,
-    group,
     flags: ["readonly"],
-    keys: one,
     execute: (context, [key, ...rest]) =>
       listRange(context, key as Uint8Array, parseRangeQuery(rest, form)),
   };
@@ -90,13 +91,11 @@ function rangeResult(context: CommandContext, [target, source, ...rest]: Args): 
   return membersResult(context, target as Uint8Array, members, "zrangestore");
 }
 
-function countCommand(name: string, kind: RangeKind): Command {
+function countCommand(name: string, kind: RangeKind): CommandDefinition {
   return {
     name,
     arity: 4,
-    group,
     flags: ["readonly", "fast"],
-    keys: one,
     execute({ database }, args) {
       const [key, first, last] = args as [Uint8Array, Uint8Array, Uint8Array];
       const find = parseRange(kind, first, last);
@@ -106,13 +105,12 @@ function countCommand(name: string, kind: RangeKind): Command {
   };
 }
 
-function removalCommand(name: string, kind: RangeKind): Command {
+function removalCommand(name: string, kind: RangeKind): CommandDefinition {
   return {
     name,
     arity: 4,
-    group,
     flags: ["write"],
-    keys: one,
+    keys: "RW delete",
     execute(context, args) {
       const [key, first, last, limit] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array?];
       const countMax = limit === undefined ? Number.POSITIVE_INFINITY : parseCount(limit);
@@ -137,14 +135,7 @@ function removalCommand(name: string, kind: RangeKind): Command {
   };
 }
 
-/** ZREMRANGEBYSCORE with a limit as its last argument. Members send it for a removal in steps. */
-export const limitedRemovalCommand: Command = {
-  ...removalCommand("zremrangebyscore", "score"),
-  name: "zremsomebyscore",
-  arity: 5,
-};
-
-export const rangeCommands: readonly Command[] = [
+export const rangeCommands: readonly Command[] = defineCommands("sortedset", [
   rangeCommand("zrange", {}),
   rangeCommand("zrevrange", { kind: "rank", isReverse: true }),
   rangeCommand("zrangebyscore", { kind: "score", isReverse: false }),
@@ -154,15 +145,21 @@ export const rangeCommands: readonly Command[] = [
   {
     name: "zrangestore",
     arity: -5,
-    group,
     flags: ["write", "denyoom"],
-    keys: [1, 2, 1],
+    keys: [keyAt(1, "OW update"), keyAt(2, "RO access")],
     result: rangeResult,
     execute: zrangestore,
   },
   countCommand("zcount", "score"),
   countCommand("zlexcount", "name"),
-  removalCommand("zremrangebyrank", "rank"),
-  removalCommand("zremrangebyscore", "score"),
-  removalCommand("zremrangebylex", "name"),
-];
+  { ...removalCommand("zremrangebyrank", "rank"), inChunks: removeRanksInChunks },
+  { ...removalCommand("zremrangebyscore", "score"), inChunks: removeScoresInChunks },
+  { ...removalCommand("zremrangebylex", "name"), inChunks: removeNamesInChunks },
+  // With a limit as its last argument.
+  {
+    ...removalCommand("zremrangebyscore", "score"),
+    name: "zremsomebyscore",
+    arity: 5,
+    traits: ["internal"],
+  },
+]);

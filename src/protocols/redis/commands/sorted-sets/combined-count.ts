@@ -2,10 +2,9 @@
 
 import { isWorthReadingAll, SharedCount } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
+import type { CommandContext, Deferring } from "../command.ts";
 import { filterByLookups } from "./combined-long.ts";
 import { smallestFirst, type Source, type Sources } from "./combined-sources.ts";
-import type { CommandContext } from "../command.ts";
-import type { Deferring } from "../long-reads.ts";
 
 /**
  * How many members all sources have, up to `limit` unless that is 0. Undefined where it is best to

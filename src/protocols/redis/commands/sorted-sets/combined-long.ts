@@ -14,8 +14,9 @@ import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { formatDouble } from "../../resp/doubles.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { FoundMembers } from "../collections/found-members.ts";
+import type { LongRead, Moment } from "../command.ts";
 import { orderOf } from "../keys/ordering.ts";
-import { forEachInSteps, type LongRead, type Moment, visitUntil } from "../long-reads.ts";
+import { forEachInSteps, visitUntil } from "../long-reads.ts";
 import {
   type Aggregate,
   scoresOf,

@@ -4,7 +4,17 @@
 import { compareBytes } from "../../../../base/index.ts";
 import type { Algebra, ScoredMember } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { parseDouble } from "../arguments/floats.ts";
+import { FoundMembers } from "../collections/found-members.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommands,
+} from "../command.ts";
+import { keyAt, numberedKeys } from "../key-specs.ts";
+import { membersReply, membersResult, scoredMembers, storeMembers } from "./access.ts";
 import { countLarge } from "./combined-count.ts";
 import { inPlaceOf, noteStored } from "./combined-in-place.ts";
 import { combinedInSteps } from "./combined-long.ts";
@@ -19,13 +29,6 @@ import {
   weighted,
   withWeights,
 } from "./combined-sources.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { parseDouble } from "../arguments/floats.ts";
-import { FoundMembers } from "../collections/found-members.ts";
-import { numberedKeysAt } from "../arguments/numbered-keys.ts";
-import { membersReply, membersResult, scoredMembers, storeMembers } from "./access.ts";
-
-type Args = readonly Uint8Array[];
 
 type Combine = (sources: Sources, aggregate: Aggregate) => ScoredMember[];
 
@@ -197,7 +200,7 @@ function zintercard(context: CommandContext, args: Args): Reply {
 
 const combines: Readonly<Record<Algebra, Combine>> = { union, intersection, difference };
 
-function commandsOf(name: string, algebra: Algebra): Command[] {
+function commandsOf(name: string, algebra: Algebra): CommandDefinition[] {
   const parse = (context: CommandContext, args: Args, command: string) => {
     const { sources, options } = parseSources(context, args, command);
     const isStored = command !== name;
@@ -221,10 +224,8 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
     {
       name,
       arity: -3,
-      group: "sortedset",
-      flags: ["readonly", "movablekeys"],
-      keys: [0, 0, 0],
-      keysOf: numberedKeysAt(0),
+      flags: ["readonly"],
+      keys: [numberedKeys(1, "RO access")],
       execute(context, args) {
         const { sources, aggregate, withScores } = parse(context, args, name);
         if (algebra === "union") {
@@ -236,10 +237,8 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
     {
       name: store,
       arity: -4,
-      group: "sortedset",
-      flags: ["write", "denyoom", "movablekeys"],
-      keys: [1, 1, 1],
-      keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
+      flags: ["write", "denyoom"],
+      keys: [keyAt(1, "OW update"), numberedKeys(2, "RO access")],
       result(context, [target, ...args]) {
         const { sources, aggregate } = parse(context, args, store);
         const members = list(context, sources, aggregate, true);
@@ -259,17 +258,15 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
   ];
 }
 
-export const combiningCommands: readonly Command[] = [
+export const combiningCommands: readonly Command[] = defineCommands("sortedset", [
   ...commandsOf("zunion", "union"),
   ...commandsOf("zinter", "intersection"),
   ...commandsOf("zdiff", "difference"),
   {
     name: "zintercard",
     arity: -3,
-    group: "sortedset",
-    flags: ["readonly", "movablekeys"],
-    keys: [0, 0, 0],
-    keysOf: numberedKeysAt(0),
+    flags: ["readonly"],
+    keys: [numberedKeys(1, "RO access")],
     execute: zintercard,
   },
-];
+]);

@@ -8,15 +8,20 @@ import {
   type ScoreRange,
 } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { optionOf, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, optionOf, syntaxError } from "../arguments/arguments.ts";
 import { parsePopCount, parsePositiveCount } from "../arguments/numbered-keys.ts";
-import { bothExist, place } from "./sorted-sets.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  countOption,
+  defineCommands,
+} from "../command.ts";
+import { keyAt } from "../key-specs.ts";
 import { notifyRemoval, scoredMembers } from "./access.ts";
 import { parseScoreRange } from "./ranges.ts";
 import { isMaxEnd } from "./sample.ts";
-
-type Args = readonly Uint8Array[];
+import { bothExist, place } from "./sorted-sets.ts";
 
 /** Removes members from the source, and returns them. */
 type Take = (source: ScoredMembers, target: ScoredMembers) => readonly ScoredMember[];
@@ -139,13 +144,14 @@ function zmovemember(context: CommandContext, args: Args): Reply {
   });
 }
 
-const common = {
-  group: "sortedset",
+/** What all moves between sorted sets have in common. */
+export const memberMove: Pick<CommandDefinition, "flags" | "keys" | "supplies"> = {
   flags: ["write", "denyoom"],
-  keys: [1, 2, 1],
-} as const;
+  keys: [keyAt(1, "RW access delete"), keyAt(2, "RW update")],
+  supplies: () => 1,
+};
 
-export const sortedSetMoveCommands: readonly Command[] = [
-  { name: "zmove", arity: -4, execute: zmove, ...common },
-  { name: "zmovemember", arity: -6, execute: zmovemember, ...common },
-];
+export const sortedSetMoveCommands: readonly Command[] = defineCommands("sortedset", [
+  { name: "zmove", arity: -4, ...memberMove, cost: countOption, execute: zmove },
+  { name: "zmovemember", arity: -6, ...memberMove, execute: zmovemember },
+]);

@@ -8,14 +8,13 @@ import {
   type ScoreBound,
   type ScoredMember,
   type ScoredMembers,
-  type ScoreRange,
   scoreRange,
+  type ScoreRange,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import { floatSyntax } from "../arguments/floats.ts";
 
-type Args = readonly Uint8Array[];
 export type RangeKind = "rank" | "score" | "name";
 
 const notAScore = "ERR min or max is not a float";

@@ -8,14 +8,26 @@ import {
   type Visit,
 } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { mustBePositive, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "../arguments/numbered-keys.ts";
+import {
+  type Args,
+  mustBePositive,
+  optionOf,
+  parseCount,
+  syntaxError,
+} from "../arguments/arguments.ts";
+import { parseNumberedKeys, parsePopCount } from "../arguments/numbered-keys.ts";
 import { type Sample, sampleLong } from "../collections/random-long.ts";
 import { parseRandomCount, randomRanks } from "../collections/random-ranks.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  countBehindKey,
+  countOption,
+  defineCommands,
+} from "../command.ts";
+import { numberedKeys } from "../key-specs.ts";
 import { membersReply, notifyRemoval, scoredMembers, withScoresOf } from "./access.ts";
-
-type Args = readonly Uint8Array[];
 
 /** Removes the `count` first members, or the last ones beginning with the very last. */
 export function popMembers(
@@ -39,13 +51,13 @@ export function popMembers(
   return popped;
 }
 
-function popCommand(name: string, isMax: boolean): Command {
+function popCommand(name: string, isMax: boolean): CommandDefinition {
   return {
     name,
     arity: -2,
-    group: "sortedset",
     flags: ["write", "fast"],
-    keys: [1, 1, 1],
+    keys: "RW access delete",
+    cost: countBehindKey,
     execute(context, args) {
       const [key, limit] = args as [Uint8Array, Uint8Array?];
       if (args.length > 2) {
@@ -132,24 +144,22 @@ function zrandmember(context: CommandContext, args: Args): Reply {
     : membersReply(chosen, withScores);
 }
 
-export const sampleCommands: readonly Command[] = [
+export const sampleCommands: readonly Command[] = defineCommands("sortedset", [
   popCommand("zpopmin", false),
   popCommand("zpopmax", true),
   {
     name: "zmpop",
     arity: -4,
-    group: "sortedset",
-    flags: ["write", "movablekeys"],
-    keys: [0, 0, 0],
-    keysOf: numberedKeysAt(0),
+    flags: ["write"],
+    keys: [numberedKeys(1, "RW access delete")],
+    cost: countOption,
     execute: zmpop,
   },
   {
     name: "zrandmember",
     arity: -2,
-    group: "sortedset",
     flags: ["readonly"],
-    keys: [1, 1, 1],
+    tips: ["nondeterministic_output"],
     execute: zrandmember,
   },
-];
+]);

@@ -1,17 +1,25 @@
 // Sorted sets: members one by one, with their scores and ranks.
 
-import type { ScoredMember, ScoredMembers } from "../../../../state/keyspace/index.ts";
-import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { mayBeOption, optionOf, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { utf8 } from "../../../../base/index.ts";
+import {
+  allScores,
+  type ScoredMember,
+  type ScoredMembers,
+} from "../../../../state/keyspace/index.ts";
+import { doubleBytes } from "../../resp/doubles.ts";
+import { DoubleReply, ErrorReply, interleave, nullArray, type Reply } from "../../resp/reply.ts";
+import { type Args, mayBeOption, optionOf, syntaxError } from "../arguments/arguments.ts";
 import { parseDouble } from "../arguments/floats.ts";
-import { notifyRemoval, scoredMembers } from "./access.ts";
-import { rangeCommands } from "./by-range.ts";
-import { combiningCommands } from "./combined.ts";
-import { sampleCommands } from "./sample.ts";
+import {
+  emptyScan,
+  parseCursor,
+  parseScanOptions,
+  scannedWhole,
+  takeFlag,
+} from "../collections/scan.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { inSlices } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
+import { nameOf, notifyRemoval, scoredMembers } from "./access.ts";
 
 const notANumber = "ERR resulting score is not a number (NaN)";
 export const bothExist = "ERR XX and NX options at the same time are not compatible";
@@ -185,46 +193,74 @@ function rank(isReverse: boolean) {
   };
 }
 
-const one = [1, 1, 1] as const;
-const fastRead = ["readonly", "fast"] as const;
-const fastWrite = ["write", "denyoom", "fast"] as const;
-const group = "sortedset";
+function zscan({ database, work }: CommandContext, args: Args): Reply {
+  const [key, position, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  const cursor = parseCursor(position);
+  const set = scoredMembers(database, key);
+  const { size } = set;
+  if (size === 0) {
+    return emptyScan;
+  }
+  const { options, hasFlag: isNamesOnly } = takeFlag(rest, "NOSCORES");
+  const { limit, matches } = parseScanOptions(options, work);
+  const { cursor: next, members } =
+    cursor === 0n && size <= scannedWhole
+      ? { cursor: 0, members: set.list(allScores, 0, size, false) }
+      : set.scan(Number(cursor), limit);
+  const found = members.filter(({ member }) => matches(member));
+  return [
+    utf8(String(next)),
+    isNamesOnly ? found.map(nameOf) : interleave(found, nameOf, ({ score }) => doubleBytes(score)),
+  ];
+}
 
-export const sortedSetCommands: readonly Command[] = [
-  ...rangeCommands,
-  ...combiningCommands,
-  ...sampleCommands,
-  { name: "zadd", arity: -4, group, flags: fastWrite, keys: one, execute: zadd },
-  { name: "zincrby", arity: 4, group, flags: fastWrite, keys: one, execute: zincrby },
-  { name: "zrem", arity: -3, group, flags: ["write", "fast"], keys: one, execute: zrem },
+export const sortedSetCommands: readonly Command[] = defineCommands("sortedset", [
+  {
+    name: "zadd",
+    arity: -4,
+    flags: ["write", "denyoom", "fast"],
+    supplies: (args) => Math.floor((args.length - 1) / 2),
+    execute: zadd,
+  },
+  {
+    name: "zincrby",
+    arity: 4,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
+    supplies: () => 1,
+    execute: zincrby,
+  },
+  { name: "zrem", arity: -3, flags: ["write", "fast"], keys: "RW delete", execute: zrem },
   {
     name: "zcard",
     arity: 2,
-    group,
-    flags: fastRead,
-    keys: one,
+    flags: ["readonly", "fast"],
+    keys: "RO",
     execute: ({ database }, [key]) => scoredMembers(database, key as Uint8Array).size,
   },
   {
     name: "zscore",
     arity: 3,
-    group,
-    flags: fastRead,
-    keys: one,
+    flags: ["readonly", "fast"],
     execute: ({ database }, [key, member]) =>
       scoreReply(scoredMembers(database, key as Uint8Array).scoreOf(member as Uint8Array)),
   },
   {
     name: "zmscore",
     arity: -3,
-    group,
-    flags: fastRead,
-    keys: one,
+    flags: ["readonly", "fast"],
     execute: inSlices("zmscore", 1, ({ database }, [key, ...names]) => {
       const members = scoredMembers(database, key as Uint8Array);
       return names.map((member) => scoreReply(members.scoreOf(member)));
     }),
   },
-  { name: "zrank", arity: -3, group, flags: fastRead, keys: one, execute: rank(false) },
-  { name: "zrevrank", arity: -3, group, flags: fastRead, keys: one, execute: rank(true) },
-];
+  { name: "zrank", arity: -3, flags: ["readonly", "fast"], execute: rank(false) },
+  { name: "zrevrank", arity: -3, flags: ["readonly", "fast"], execute: rank(true) },
+  {
+    name: "zscan",
+    arity: -3,
+    flags: ["readonly"],
+    tips: ["nondeterministic_output"],
+    execute: zscan,
+  },
+]);

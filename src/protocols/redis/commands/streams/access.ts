@@ -47,6 +47,17 @@ export function groupOf(database: Database, key: Uint8Array, name: Uint8Array): 
   return group;
 }
 
+/** The same with the error of XGROUP and XINFO, for the stream of `key`. */
+export function groupIn({ groups }: Stream, key: Uint8Array, name: Uint8Array): StreamGroup {
+  const group = groups.get(name);
+  if (group === undefined) {
+    throw new ErrorReply(
+      `NOGROUP No such consumer group '${fromUtf8(name)}' for key name '${fromUtf8(key)}'`,
+    );
+  }
+  return group;
+}
+
 function partOf(text: string): bigint {
   if (/^\d{1,15}$/.test(text)) {
     // Much faster than from the text.

@@ -1,6 +1,5 @@
 // The consumers and pending entries of a group, read in steps (commands/long-reads.ts).
 
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   type Consumer,
   type PendingEntry,
@@ -8,7 +7,8 @@ import {
   type StreamId,
   streamIdMax,
 } from "../../../../state/keyspace/index.ts";
-import type { Deferring, Moment } from "../long-reads.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { Deferring, Moment } from "../command.ts";
 import { groupOf } from "./access.ts";
 
 const pageEntriesMax = 1_024;

@@ -9,11 +9,9 @@ import {
   StreamProducers,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { noSuchKey, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, noSuchKey, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { type Stream, streamOf } from "./access.ts";
-
-type Args = readonly Uint8Array[];
 
 export interface Idempotency {
   readonly producer: Uint8Array;
@@ -106,12 +104,10 @@ function parseSettings(options: Args): Partial<ProducerSettings> {
   return given;
 }
 
-export const settingsCommand: Command = {
+export const settingsCommand: Command = defineCommand("stream", {
   name: "xcfgset",
   arity: -2,
-  group: "stream",
   flags: ["write", "fast"],
-  keys: [1, 1, 1],
   execute({ database, nowMs }, [key, ...options]) {
     const { collection, entries } = streamOf(database, key as Uint8Array);
     if (!entries.exists) {
@@ -120,4 +116,4 @@ export const settingsCommand: Command = {
     new StreamProducers(collection, nowMs).configure(parseSettings(options));
     return "OK";
   },
-};
+});

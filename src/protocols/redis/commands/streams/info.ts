@@ -1,6 +1,6 @@
 // XINFO: what a stream, its groups and their consumers are.
 
-import { emptyBytes, fromUtf8 } from "../../../../base/index.ts";
+import { emptyBytes } from "../../../../base/index.ts";
 import {
   type ClockOffset,
   type Consumer,
@@ -16,30 +16,15 @@ import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import { appendReply } from "../../resp/append-reply.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, type MapReply, mapReplyOf, type Reply } from "../../resp/reply.ts";
-import { noSuchKey, optionOf, parseCount } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, noSuchKey, optionOf, parseCount } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineContainer } from "../command.ts";
+import { keyAt } from "../key-specs.ts";
 import { filledBy } from "../long-reads.ts";
-import { parseSubcommand, subcommandSyntaxError } from "../subcommands.ts";
-import { entryReply, idReply, listEntries, type Stream, streamOf } from "./access.ts";
+import { subcommandSyntaxError } from "../spec.ts";
+import { entryReply, groupIn, idReply, listEntries, type Stream, streamOf } from "./access.ts";
 import { allPending, GroupPages, type TakePending } from "./group-pages.ts";
 import { producerFacts } from "./idempotency.ts";
 import { type LagOf, lagsIn } from "./reads.ts";
-
-type Args = readonly Uint8Array[];
-
-const help = [
-  "XINFO <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-  "CONSUMERS <key> <group>",
-  "    Show the consumers of a group.",
-  "GROUPS <key>",
-  "    Show the consumer groups of a stream.",
-  "STREAM <key> [FULL [COUNT <count>]]",
-  "    Show what a stream is.",
-  "HELP",
-  "    Print this help.",
-];
-
-const arities = { CONSUMERS: 4, GROUPS: 3, HELP: 2, STREAM: -3 };
 
 /** Entries that FULL shows unless told. */
 const shownDefault = 10;
@@ -199,7 +184,7 @@ function* consumersInSteps(clock: ClockOffset, pages: GroupPages, limit: number)
 
 /** How many entries FULL shows; undefined without it. */
 function parseFull(args: Args): number | undefined {
-  const [subcommand, , full, option, value] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  const [, , full, option, value] = args;
   if (full === undefined) {
     return undefined;
   }
@@ -207,7 +192,7 @@ function parseFull(args: Args): number | undefined {
     optionOf(full) === "FULL" &&
     (args.length === 3 || (args.length === 5 && optionOf(option) === "COUNT"));
   if (!isKnown) {
-    throw subcommandSyntaxError("XINFO", subcommand);
+    throw subcommandSyntaxError("XINFO", args);
   }
   const count = value === undefined ? shownDefault : parseCount(value);
   return count < 0 ? shownDefault : count === 0 ? Number.MAX_SAFE_INTEGER : count;
@@ -285,37 +270,46 @@ function shownRowCount(groups: readonly StreamGroup[], limit: number): number {
   );
 }
 
-function xinfo(context: CommandContext, args: Args): Reply {
-  const subcommand = parseSubcommand("XINFO", args, arities);
-  if (subcommand === "HELP") {
-    return help;
-  }
-  const [, key, name] = args as [Uint8Array, Uint8Array, Uint8Array];
-  const stream = streamOf(context.database, key);
-  if (!stream.entries.exists) {
-    throw new ErrorReply(noSuchKey);
-  }
-  if (subcommand === "STREAM") {
-    return streamFacts(context, stream, args);
-  }
-  if (subcommand === "GROUPS") {
-    return groupsOf(stream);
-  }
-  const group = stream.groups.get(name);
-  if (group === undefined) {
-    throw new ErrorReply(
-      `NOGROUP No such consumer group '${fromUtf8(name)}' for key name '${fromUtf8(key)}'`,
-    );
-  }
-  return consumersOf(context, key, group);
+function onStream(
+  describe: (context: CommandContext, stream: Stream, args: Args) => Reply,
+): Command["execute"] {
+  return (context, args) => {
+    const stream = streamOf(context.database, args[1] as Uint8Array);
+    if (!stream.entries.exists) {
+      throw new ErrorReply(noSuchKey);
+    }
+    return describe(context, stream, args);
+  };
 }
 
-export const infoCommand: Command = {
-  name: "xinfo",
-  arity: -2,
-  group: "stream",
-  flags: ["readonly"],
-  keys: [2, 2, 1],
-  subcommands: arities,
-  execute: xinfo,
-};
+export const infoCommand: Command = defineContainer(
+  "stream",
+  { name: "xinfo", flags: ["readonly"], keys: [keyAt(2, "RO access")] },
+  [
+    {
+      name: "consumers",
+      arity: 4,
+      tips: ["nondeterministic_output"],
+      usage: "<key> <group>",
+      doc: "Show the consumers of a group.",
+      execute: onStream((context, stream, args) => {
+        const [, key, name] = args as [Uint8Array, Uint8Array, Uint8Array];
+        return consumersOf(context, key, groupIn(stream, key, name));
+      }),
+    },
+    {
+      name: "groups",
+      arity: 3,
+      usage: "<key>",
+      doc: "Show the consumer groups of a stream.",
+      execute: onStream((_, stream) => groupsOf(stream)),
+    },
+    {
+      name: "stream",
+      arity: -3,
+      usage: "<key> [FULL [COUNT <count>]]",
+      doc: "Show what a stream is.",
+      execute: onStream(streamFacts),
+    },
+  ],
+);

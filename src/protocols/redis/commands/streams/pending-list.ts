@@ -13,14 +13,12 @@ import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import { appendReply } from "../../resp/append-reply.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
 import { orderOf } from "../keys/ordering.ts";
 import { forEachInSteps } from "../long-reads.ts";
 import { groupOf, idReply, parseStreamBound } from "./access.ts";
 import { GroupPages, type PendingRange } from "./group-pages.ts";
-
-type Args = readonly Uint8Array[];
 
 /** Undefined for one that has nothing pending. */
 function shareOf(group: StreamGroup, { name, number }: Consumer): Reply | undefined {

@@ -13,8 +13,8 @@ import {
   type StreamId,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, countOption, defineCommands } from "../command.ts";
 import {
   entryReply,
   groupOf,
@@ -23,10 +23,9 @@ import {
   parseStreamId,
   streamOf,
 } from "./access.ts";
+import { deliverFewer } from "./chunked.ts";
 import { xpending } from "./pending-list.ts";
 import { seenConsumer } from "./read.ts";
-
-type Args = readonly Uint8Array[];
 
 /** XAUTOCLAIM looks at so many entries for each that it may return. */
 const attemptsFactor = 10;
@@ -186,7 +185,7 @@ function xclaim({ database, keySpace, nowMs, notify }: CommandContext, args: Arg
   return claim.replies;
 }
 
-export function parseAutomaticOptions(args: Args): { count: number; isJustId: boolean } {
+function parseAutomaticOptions(args: Args): { count: number; isJustId: boolean } {
   const options = { count: claimedDefault, isJustId: false };
   for (let at = 0; at < args.length; at++) {
     const option = optionOf(args[at]);
@@ -245,13 +244,33 @@ function xautoclaim({ database, nowMs, notify }: CommandContext, args: Args): Re
   return [idReply(cursor), claim.replies, deleted];
 }
 
-const group = "stream";
-const one = [1, 1, 1] as const;
-const fastWrite = ["write", "fast"] as const;
-
-export const pendingCommands: readonly Command[] = [
-  { name: "xack", arity: -4, group, flags: fastWrite, keys: one, execute: xack },
-  { name: "xpending", arity: -3, group, flags: ["readonly"], keys: one, execute: xpending },
-  { name: "xclaim", arity: -6, group, flags: fastWrite, keys: one, execute: xclaim },
-  { name: "xautoclaim", arity: -6, group, flags: fastWrite, keys: one, execute: xautoclaim },
-];
+export const pendingCommands: readonly Command[] = defineCommands("stream", [
+  { name: "xack", arity: -4, flags: ["write", "fast"], execute: xack },
+  {
+    name: "xpending",
+    arity: -3,
+    flags: ["readonly"],
+    tips: ["nondeterministic_output"],
+    execute: xpending,
+  },
+  {
+    name: "xclaim",
+    arity: -6,
+    flags: ["write", "fast"],
+    tips: ["nondeterministic_output"],
+    execute: xclaim,
+  },
+  {
+    name: "xautoclaim",
+    arity: -6,
+    flags: ["write", "fast"],
+    keys: "RW delete",
+    tips: ["nondeterministic_output"],
+    cost: countOption,
+    inChunks(args, chunkMax) {
+      const { count } = parseAutomaticOptions(args.slice(5));
+      return deliverFewer("xautoclaim", args, args.length, Math.min(count / 2, chunkMax));
+    },
+    execute: xautoclaim,
+  },
+]);

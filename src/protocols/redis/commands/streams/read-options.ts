@@ -1,9 +1,7 @@
 // The arguments of XREAD and XREADGROUP.
 
 import { ErrorReply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
-
-type Args = readonly Uint8Array[];
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 
 function unbalanced(isGroupRead: boolean): string {
   const [name, sign] = isGroupRead ? ["xreadgroup", ">"] : ["xread", "$"];

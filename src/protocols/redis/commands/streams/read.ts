@@ -1,7 +1,7 @@
 // XREAD and XREADGROUP. Waiting with BLOCK is not done here: a command that finds nothing answers
 // as after the time. `waits` says how ../blocking runs it again.
 
-import { fromUtf8, utf8, release03Level } from "../../../../base/index.ts";
+import { fromUtf8, release03Level, utf8 } from "../../../../base/index.ts";
 import {
   type Consumer,
   GroupCosts,
@@ -13,8 +13,17 @@ import {
   type Visit,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, KeyedReply, MapReply, nullArray, type Reply } from "../../resp/reply.ts";
-import { latin1, noSuchKey, optionOf } from "../arguments/arguments.ts";
-import type { Command, CommandContext, Wait } from "../command.ts";
+import { type Args, latin1, noSuchKey, optionOf } from "../arguments/arguments.ts";
+import {
+  type Calls,
+  type Command,
+  type CommandContext,
+  countOption,
+  defineCommands,
+  type Wait,
+} from "../command.ts";
+import { keysAfter } from "../key-specs.ts";
+import { filledBy } from "../long-reads.ts";
 import { Release02ReadCounter } from "../release-0-2/entries-read.ts";
 import {
   entryReply,
@@ -24,13 +33,11 @@ import {
   parseStreamId,
   streamOf,
 } from "./access.ts";
+import { deliverFewer } from "./chunked.ts";
 import { ReadBudget } from "./read-budget.ts";
 import { limitOf, parseStreamRead, type StreamRead } from "./read-options.ts";
 import { ReadCounter } from "./reads.ts";
 import { claimIdle, type DeliveryRequest } from "./redelivery.ts";
-import { filledBy } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
 
 const onlyNew =
   "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
@@ -351,7 +358,7 @@ function idFrom(information: Reply, sign: string): Uint8Array {
 }
 
 /** Behind STREAMS, the first half. */
-function keysOf(args: Args): Args {
+function findKeys(args: Args): Args {
   for (let at = 0; at < args.length; at++) {
     const option = optionOf(args[at]);
     if (option === "STREAMS") {
@@ -363,28 +370,36 @@ function keysOf(args: Args): Args {
   return [];
 }
 
-const group = "stream";
-const none = [0, 0, 0] as const;
+/** An entry that becomes pending costs as much as so many that are only read. */
+const readsPerPending = 8;
 
-export const readCommands: readonly Command[] = [
+function readFewer(args: Args, chunkMax: number): Calls<Reply> {
+  const read = parseStreamRead(args, true);
+  const { keys, isAcknowledged } = read;
+  const most = (chunkMax * (isAcknowledged ? readsPerPending : 1)) / keys.length;
+  const streamsAt = args.length - 2 * keys.length - 1;
+  return deliverFewer("xreadgroup", args, streamsAt, Math.min(limitOf(read) / 2, most));
+}
+
+export const readCommands: readonly Command[] = defineCommands("stream", [
   {
     name: "xread",
     arity: -4,
-    group,
-    flags: ["readonly", "blocking", "movablekeys"],
-    keys: none,
-    keysOf,
+    flags: ["readonly"],
+    keys: [keysAfter("STREAMS", 1, "half", "RO access")],
+    findKeys,
     waits: waits(false),
     execute: xread,
   },
   {
     name: "xreadgroup",
     arity: -7,
-    group,
-    flags: ["write", "blocking", "movablekeys"],
-    keys: none,
-    keysOf,
+    flags: ["write"],
+    keys: [keysAfter("STREAMS", 4, "half", "RO access")],
+    findKeys,
+    cost: countOption,
+    inChunks: readFewer,
     waits: waits(true),
     execute: xreadgroup,
   },
-];
+]);

@@ -14,12 +14,10 @@ import {
   type StreamGroup,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { groupOf, idReply, parseIdList, parseStreamId, streamOf } from "./access.ts";
 import type { ReadBudget } from "./read-budget.ts";
-
-type Args = readonly Uint8Array[];
 
 /** Pending entries that were deleted from the stream: about so many are forgotten by one claim. */
 const forgottenMax = 1_000;
@@ -156,11 +154,9 @@ function xnack({ database, notify }: CommandContext, args: Args): Reply {
   return released;
 }
 
-export const releaseCommand: Command = {
+export const releaseCommand: Command = defineCommand("stream", {
   name: "xnack",
   arity: -7,
-  group: "stream",
   flags: ["write", "fast"],
-  keys: [1, 1, 1],
   execute: xnack,
-};
+});

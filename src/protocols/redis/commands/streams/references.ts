@@ -9,11 +9,9 @@ import {
   streamIdMax,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { optionOf, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, optionOf, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { parseIdList, parseStreamId, type Stream, streamOf } from "./access.ts";
-
-type Args = readonly Uint8Array[];
 
 /**
  * With KEEPREF a deleted entry stays in the pending lists, and DELREF removes it there. ACKED
@@ -163,25 +161,21 @@ function deleteEntries(
   return replies;
 }
 
-const common = {
-  group: "stream",
-  flags: ["write", "fast"],
-  keys: [1, 1, 1],
-} as const;
-
-export const referenceCommands: readonly Command[] = [
+export const referenceCommands: readonly Command[] = defineCommands("stream", [
   {
     name: "xdelex",
     arity: -5,
-    ...common,
+    flags: ["write", "fast"],
+    keys: "RW delete",
     execute: (context, [key, ...rest]) =>
       deleteEntries(context, key as Uint8Array, undefined, rest),
   },
   {
     name: "xackdel",
     arity: -6,
-    ...common,
+    flags: ["write", "fast"],
+    keys: "RW update delete",
     execute: (context, [key, name, ...rest]) =>
       deleteEntries(context, key as Uint8Array, name, rest),
   },
-];
+]);

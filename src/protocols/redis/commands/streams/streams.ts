@@ -2,8 +2,8 @@
 
 import { emptyBytes } from "../../../../base/index.ts";
 import {
-  type StreamId,
   streamId,
+  type StreamId,
   streamIdMax,
   StreamProducers,
   type StreamState,
@@ -12,6 +12,7 @@ import {
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import {
+  type Args,
   latin1,
   mayBeOption,
   noSuchKey,
@@ -19,26 +20,19 @@ import {
   parseCount,
   syntaxError,
 } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
+import { filledBy } from "../long-reads.ts";
 import {
-  listEntries,
   idReply,
+  listEntries,
   parseStreamBound,
   parseStreamId,
   type Stream,
   streamOf,
 } from "./access.ts";
-import { groupCommands } from "./groups.ts";
-import { type Idempotency, messageOf, parseIdempotency, settingsCommand } from "./idempotency.ts";
-import { infoCommand } from "./info.ts";
-import { pendingCommands } from "./pending.ts";
-import { readCommands } from "./read.ts";
-import { releaseCommand } from "./redelivery.ts";
-import { referenceCommands } from "./references.ts";
+import { xtrimInChunks } from "./chunked.ts";
+import { type Idempotency, messageOf, parseIdempotency } from "./idempotency.ts";
 import { parseTrimming, type Trimming, TrimmingParser, trimStream } from "./trimming.ts";
-import { filledBy } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
 
 const idZero = "ERR The ID specified in XADD must be greater than 0-0";
 const idTooLow = "ERR The ID specified in XADD is equal or smaller than the target stream top item";
@@ -279,44 +273,33 @@ function xsetid({ database, notify }: CommandContext, args: Args): Reply {
   return "OK";
 }
 
-const one = [1, 1, 1] as const;
-const group = "stream";
-const fastWrite = ["write", "denyoom", "fast"] as const;
-
-export const streamCommands: readonly Command[] = [
-  ...groupCommands,
-  ...pendingCommands,
-  ...readCommands,
-  ...referenceCommands,
-  infoCommand,
-  releaseCommand,
-  settingsCommand,
+export const streamCommands: readonly Command[] = defineCommands("stream", [
   {
     name: "xadd",
     arity: -5,
-    group,
-    flags: fastWrite,
-    keys: one,
+    flags: ["write", "denyoom", "fast"],
+    tips: ["nondeterministic_output"],
+    supplies: () => 1,
     execute: xadd,
   },
   {
     name: "xtrim",
     arity: -4,
-    group,
     flags: ["write"],
-    keys: one,
+    keys: "RW delete",
+    tips: ["nondeterministic_output"],
+    inChunks: xtrimInChunks,
     execute: xtrim,
   },
-  { name: "xdel", arity: -3, group, flags: ["write", "fast"], keys: one, execute: xdel },
-  { name: "xsetid", arity: -3, group, flags: fastWrite, keys: one, execute: xsetid },
-  { name: "xrange", arity: -4, group, flags: ["readonly"], keys: one, execute: range(false) },
-  { name: "xrevrange", arity: -4, group, flags: ["readonly"], keys: one, execute: range(true) },
+  { name: "xdel", arity: -3, flags: ["write", "fast"], keys: "RW delete", execute: xdel },
+  { name: "xsetid", arity: -3, flags: ["write", "denyoom", "fast"], execute: xsetid },
+  { name: "xrange", arity: -4, flags: ["readonly"], execute: range(false) },
+  { name: "xrevrange", arity: -4, flags: ["readonly"], execute: range(true) },
   {
     name: "xlen",
     arity: 2,
-    group,
     flags: ["readonly", "fast"],
-    keys: one,
+    keys: "RO",
     execute: ({ database }, [key]) => streamOf(database, key as Uint8Array).entries.length,
   },
-];
+]);

@@ -2,11 +2,16 @@
 
 import type { Database } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { latin1, optionOf, parseInteger, syntaxError } from "../arguments/arguments.ts";
+import {
+  type Args,
+  hasOption,
+  latin1,
+  optionOf,
+  parseInteger,
+  syntaxError,
+} from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { checkLength, parseBitOffset } from "./bitmaps.ts";
-import type { Command, CommandContext } from "../command.ts";
-
-type Args = readonly Uint8Array[];
 
 const invalidType =
   "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";
@@ -186,17 +191,24 @@ function bitfieldRo(context: CommandContext, args: Args): Reply {
   return bitfield(context, args);
 }
 
-const group = "bitmap";
-const one = [1, 1, 1] as const;
+function onlyGets(args: Args): boolean {
+  return !hasOption(args, 1, "SET") && !hasOption(args, 1, "INCRBY");
+}
 
-export const bitfieldCommands: readonly Command[] = [
-  { name: "bitfield", arity: -2, group, flags: ["write", "denyoom"], keys: one, execute: bitfield },
+export const bitfieldCommands: readonly Command[] = defineCommands("bitmap", [
+  {
+    name: "bitfield",
+    arity: -2,
+    flags: ["write", "denyoom"],
+    keys: "RW access update",
+    keyFlags: (args) => (onlyGets(args) ? "RO access" : "RW access update"),
+    keyUse: (args) => (onlyGets(args) ? "fetch" : "write"),
+    execute: bitfield,
+  },
   {
     name: "bitfield_ro",
     arity: -2,
-    group,
     flags: ["readonly", "fast"],
-    keys: one,
     execute: bitfieldRo,
   },
-];
+]);

@@ -4,18 +4,18 @@ import { emptyBytes, greatestOf, totalLength } from "../../../../base/index.ts";
 import { type Database, pieceBytes, type Work } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
+  type Args,
   integerOf,
   optionOf,
   parseCount,
   parseInteger,
   syntaxError,
 } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
+import { keyAt, keysAt } from "../key-specs.ts";
+import { stringBytesMax } from "../limits.ts";
 import { type BitRange, countOnes, findBit } from "./bit-ranges.ts";
 import { type BitOperator, combine, tally } from "./bit-runs.ts";
-import type { Command, CommandContext } from "../command.ts";
-import { stringBytesMax } from "../limits.ts";
-
-type Args = readonly Uint8Array[];
 
 const invalidOffset = "ERR bit offset is not an integer or out of range";
 const invalidBit = "ERR bit is not an integer or out of range";
@@ -232,30 +232,30 @@ function bitop(context: CommandContext, args: Args): Reply {
   return length;
 }
 
-const group = "bitmap";
-const one = [1, 1, 1] as const;
-
-export const bitmapCommands: readonly Command[] = [
-  { name: "setbit", arity: 4, group, flags: ["write", "denyoom"], keys: one, execute: setbit },
+export const bitmapCommands: readonly Command[] = defineCommands("bitmap", [
+  {
+    name: "setbit",
+    arity: 4,
+    flags: ["write", "denyoom"],
+    keys: "RW access update",
+    execute: setbit,
+  },
   {
     name: "getbit",
     arity: 3,
-    group,
     flags: ["readonly", "fast"],
-    keys: one,
     execute({ database }, [key, position]) {
       const offset = parseBitOffset(position as Uint8Array);
       return (byteWith(database, key as Uint8Array, offset) >>> (7 - (offset % 8))) & 1;
     },
   },
-  { name: "bitcount", arity: -2, group, flags: ["readonly"], keys: one, execute: bitcount },
-  { name: "bitpos", arity: -3, group, flags: ["readonly"], keys: one, execute: bitpos },
+  { name: "bitcount", arity: -2, flags: ["readonly"], execute: bitcount },
+  { name: "bitpos", arity: -3, flags: ["readonly"], execute: bitpos },
   {
     name: "bitop",
     arity: -4,
-    group,
     flags: ["write", "denyoom"],
-    keys: [2, -1, 1],
+    keys: [keyAt(2, "OW update"), keysAt(3, -1, "RO access")],
     execute: bitop,
   },
-];
+]);

@@ -4,6 +4,7 @@ import { utf8 } from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
+  type Args,
   integerMax,
   integerMin,
   notAFloat,
@@ -12,11 +13,9 @@ import {
   parseInteger,
   syntaxError,
 } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
 import { positiveDeadlineOf, timeOptions, type TimeUnit } from "../arguments/deadline.ts";
 import { formatUnits, parseSummand, unitsMax, unitsOf } from "../arguments/decimal.ts";
-
-type Args = readonly Uint8Array[];
+import { type Command, type CommandContext, defineCommand } from "../command.ts";
 
 /** Integers and decimals are both counted in their smallest unit. */
 interface NumberKind {
@@ -188,11 +187,10 @@ function write(
   }
 }
 
-export const boundedCounterCommand: Command = {
+export const boundedCounterCommand: Command = defineCommand("string", {
   name: "increx",
   arity: -2,
-  group: "string",
   flags: ["write", "denyoom", "fast"],
-  keys: [1, 1, 1],
+  keys: "RW access update",
   execute: increx,
-};
+});

@@ -3,12 +3,11 @@
 
 import { equalBytes } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { integerOf, optionOf, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
+import { type Args, integerOf, optionOf, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
+import { keysBySpec, numberedKeys } from "../key-specs.ts";
 import { parseSetOptions, writeString } from "./strings.ts";
 import { isValueCondition, meets } from "./value-conditions.ts";
-
-type Args = readonly Uint8Array[];
 
 /** Deletes the key if its value fits; with no condition any key. */
 function delex({ database, notify }: CommandContext, args: Args): Reply {
@@ -48,6 +47,8 @@ function delifeq({ database, notify }: CommandContext, args: Args): Reply {
   return 1;
 }
 
+const msetexKeys = numberedKeys(1, "OW update", 2);
+
 /** MSETEX 2 first 1 second 2 NX EX 60: all or nothing. */
 function msetex(context: CommandContext, args: Args): Reply {
   const count = integerOf(args[0] as Uint8Array);
@@ -62,7 +63,7 @@ function msetex(context: CommandContext, args: Args): Reply {
   if (wantsOld || isValueCondition(condition)) {
     throw new ErrorReply(syntaxError);
   }
-  const keys = keysOfMsetex(args);
+  const keys = keysBySpec(msetexKeys, args);
   if (
     condition !== undefined &&
     keys.some((key) => context.database.has(key) !== (condition === "XX"))
@@ -73,23 +74,16 @@ function msetex(context: CommandContext, args: Args): Reply {
   return 1;
 }
 
-function keysOfMsetex(args: Args): readonly Uint8Array[] {
-  const count = Number(integerOf(args[0] ?? new Uint8Array()) ?? 0);
-  return args.slice(1, 1 + 2 * Math.max(0, count)).filter((_, at) => at % 2 === 0);
-}
-
-const group = "string";
-
-export const conditionalStringCommands: readonly Command[] = [
-  { name: "delex", arity: -2, group, flags: ["write", "fast"], keys: [1, 1, 1], execute: delex },
-  { name: "delifeq", arity: 3, group, flags: ["write", "fast"], keys: [1, 1, 1], execute: delifeq },
+export const conditionalStringCommands: readonly Command[] = defineCommands("string", [
+  { name: "delex", arity: -2, flags: ["write", "fast"], keys: "RW delete", execute: delex },
+  { name: "delifeq", arity: 3, flags: ["write", "fast"], keys: "RW delete", execute: delifeq },
   {
     name: "msetex",
     arity: -4,
-    group,
-    flags: ["write", "denyoom", "movablekeys"],
-    keys: [0, 0, 0],
-    keysOf: keysOfMsetex,
+    flags: ["write", "denyoom"],
+
+    keys: [msetexKeys],
+    tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
     execute: msetex,
   },
-];
+]);

@@ -2,10 +2,9 @@
 
 import { emptyBytes, utf8 } from "../../../../base/index.ts";
 import { ErrorReply, MapReply, type Reply } from "../../resp/reply.ts";
-import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
-
-type Args = readonly Uint8Array[];
+import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { type Command, type CommandContext, defineCommand } from "../command.ts";
+import { keysAt } from "../key-specs.ts";
 
 /** As in Redis, whose table has 4 bytes for each pair of beginnings and may have 512 MB. */
 const pairsMax = 2 ** 27;
@@ -200,11 +199,10 @@ function lcs({ database, work }: CommandContext, args: Args): Reply {
   return new MapReply([utf8("matches"), rows, utf8("len"), length]);
 }
 
-export const lcsCommand: Command = {
+export const lcsCommand: Command = defineCommand("string", {
   name: "lcs",
   arity: -3,
-  group: "string",
   flags: ["readonly"],
-  keys: [1, 2, 1],
+  keys: [keysAt(1, 2, "RO access")],
   execute: lcs,
-};
+});

@@ -3,6 +3,8 @@
 import { emptyBytes, utf8 } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
+  type Args,
+  hasOption,
   integerMax,
   integerMin,
   integerOf,
@@ -13,14 +15,13 @@ import {
   parseInteger,
   syntaxError,
 } from "../arguments/arguments.ts";
-import type { Command, CommandContext } from "../command.ts";
 import { positiveDeadlineOf, timeOptions } from "../arguments/deadline.ts";
 import { addSummands, parseSummand, zeroSummand } from "../arguments/decimal.ts";
-import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
+import { type Command, type CommandContext, defineCommand, defineCommands } from "../command.ts";
+import { keysAt } from "../key-specs.ts";
 import { stringBytesMax } from "../limits.ts";
 import { inSlices } from "../long-reads.ts";
-
-type Args = readonly Uint8Array[];
+import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
 
 const tooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
@@ -289,27 +290,29 @@ function digest({ database }: CommandContext, [key]: Args): Reply {
   return value === undefined ? null : digestOf(value);
 }
 
-const one = [1, 1, 1] as const;
-const write1 = ["write", "denyoom"] as const;
-const fastWrite = ["write", "denyoom", "fast"] as const;
-const group = "string";
+/** A member answers it without an execution where it can. */
+export const getCommand: Command = defineCommand("string", {
+  name: "get",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  execute: ({ database }, [key]) => database.string(key as Uint8Array) ?? null,
+});
 
-export const stringCommands: readonly Command[] = [
+export const stringCommands: readonly Command[] = defineCommands("string", [
   {
-    name: "get",
-    arity: 2,
-    group,
-    flags: ["readonly", "fast"],
-    keys: one,
-    execute: ({ database }, [key]) => database.string(key as Uint8Array) ?? null,
+    name: "set",
+    arity: -3,
+    flags: ["write", "denyoom"],
+    keys: "RW access update",
+    keyFlags: (args) => (hasOption(args, 2, "GET") ? "RW access update" : "OW update"),
+    keyUse: (args) => (args.length > 2 && hasOption(args, 2, "GET") ? "fetch" : "write"),
+    execute: set,
   },
-  { name: "set", arity: -3, group, flags: write1, keys: one, execute: set },
   {
     name: "setnx",
     arity: 3,
-    group,
-    flags: fastWrite,
-    keys: one,
+    flags: ["write", "denyoom", "fast"],
+    keys: "OW insert",
     execute(context, [key, value]) {
       if (context.database.has(key as Uint8Array)) {
         return 0;
@@ -318,77 +321,123 @@ export const stringCommands: readonly Command[] = [
       return 1;
     },
   },
-  { name: "setex", arity: 4, group, flags: write1, keys: one, execute: setWithTime("EX", "setex") },
+  {
+    name: "setex",
+    arity: 4,
+    flags: ["write", "denyoom"],
+    keys: "OW update",
+    execute: setWithTime("EX", "setex"),
+  },
   {
     name: "psetex",
     arity: 4,
-    group,
-    flags: write1,
-    keys: one,
+    flags: ["write", "denyoom"],
+    keys: "OW update",
     execute: setWithTime("PX", "psetex"),
   },
   {
     name: "getset",
     arity: 3,
-    group,
-    flags: fastWrite,
-    keys: one,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
+    keyUse: "fetch",
     execute(context, [key, value]) {
       const old = context.database.string(key as Uint8Array);
       writeString(context, key as Uint8Array, value as Uint8Array, 0);
       return old ?? null;
     },
   },
-  { name: "getex", arity: -2, group, flags: ["write", "fast"], keys: one, execute: getex },
-  { name: "getdel", arity: 2, group, flags: ["write", "fast"], keys: one, execute: getdel },
+  {
+    name: "getex",
+    arity: -2,
+    flags: ["write", "fast"],
+    keys: "RW access update",
+    keyUse: "fetch",
+    execute: getex,
+  },
+  {
+    name: "getdel",
+    arity: 2,
+    flags: ["write", "fast"],
+    keys: "RW access delete",
+    keyUse: "fetch",
+    execute: getdel,
+  },
   {
     name: "strlen",
     arity: 2,
-    group,
     flags: ["readonly", "fast"],
-    keys: one,
+    keys: "RO",
     execute: ({ database }, [key]) => database.stringLength(key as Uint8Array) ?? 0,
   },
-  { name: "digest", arity: 2, group, flags: ["readonly", "fast"], keys: one, execute: digest },
+  { name: "digest", arity: 2, flags: ["readonly", "fast"], execute: digest },
   {
     name: "mget",
     arity: -2,
-    group,
     flags: ["readonly", "fast"],
-    keys: [1, -1, 1],
+    keys: [keysAt(1, -1, "RO access")],
+    tips: ["request_policy:multi_shard"],
     execute: inSlices("mget", 0, mget),
   },
-  { name: "mset", arity: -3, group, flags: write1, keys: [1, -1, 2], execute: mset },
-  { name: "msetnx", arity: -3, group, flags: write1, keys: [1, -1, 2], execute: msetnx },
+  {
+    name: "mset",
+    arity: -3,
+    flags: ["write", "denyoom"],
+    keys: [keysAt(1, -1, "OW update", 2)],
+    tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+    execute: mset,
+  },
+  {
+    name: "msetnx",
+    arity: -3,
+    flags: ["write", "denyoom"],
+    keys: [keysAt(1, -1, "OW insert", 2)],
+    execute: msetnx,
+  },
   {
     name: "incr",
     arity: 2,
-    group,
-    flags: fastWrite,
-    keys: one,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
     execute: (context, [key]) => add(context, key as Uint8Array, 1n),
   },
   {
     name: "decr",
     arity: 2,
-    group,
-    flags: fastWrite,
-    keys: one,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
     execute: (context, [key]) => add(context, key as Uint8Array, -1n),
   },
   {
     name: "incrby",
     arity: 3,
-    group,
-    flags: fastWrite,
-    keys: one,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
     execute: (context, [key, delta]) =>
       add(context, key as Uint8Array, parseInteger(delta as Uint8Array)),
   },
-  { name: "decrby", arity: 3, group, flags: fastWrite, keys: one, execute: decrby },
-  { name: "incrbyfloat", arity: 3, group, flags: fastWrite, keys: one, execute: incrbyfloat },
-  { name: "append", arity: 3, group, flags: fastWrite, keys: one, execute: append },
-  { name: "getrange", arity: 4, group, flags: ["readonly"], keys: one, execute: getrange },
-  { name: "substr", arity: 4, group, flags: ["readonly"], keys: one, execute: getrange },
-  { name: "setrange", arity: 4, group, flags: write1, keys: one, execute: setrange },
-];
+  {
+    name: "decrby",
+    arity: 3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
+    execute: decrby,
+  },
+  {
+    name: "incrbyfloat",
+    arity: 3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW access update",
+    execute: incrbyfloat,
+  },
+  {
+    name: "append",
+    arity: 3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW insert",
+    execute: append,
+  },
+  { name: "getrange", arity: 4, flags: ["readonly"], execute: getrange },
+  { name: "substr", arity: 4, flags: ["readonly"], execute: getrange },
+  { name: "setrange", arity: 4, flags: ["write", "denyoom"], execute: setrange },
+]);

@@ -6,9 +6,14 @@ import type { Reply } from "../../resp/reply.ts";
 import { changesData, isJoined } from "../command-kinds.ts";
 import type { CommandReads } from "../command-reads.ts";
 import type { CommandWrites, OnTooLarge } from "../command-writes.ts";
+import { retryInChunks, type Run } from "./calls.ts";
 import type { LargeResults } from "./large-results.ts";
-import { retryInSteps } from "../refused-writes.ts";
-import { runWith, stepMax } from "../step-size.ts";
+
+/**
+ * The elements that one entry takes; other clients are served between two entries. What this many
+ * need from disk is found by one dry run.
+ */
+const chunkElementsMax = 4_000;
 
 const refuse: OnTooLarge = () => tooLarge;
 
@@ -27,15 +32,15 @@ export class ChunkedCommands {
     if (!changesData(command) && !isJoined(command)) {
       return (await this.#reads.pipeline(caller, [command], onExecuted))[0] as Reply;
     }
-    const run = runWith(async (name, args) => {
+    const run: Run = async (name, args) => {
       const chunk = { ...command, name, args };
       const replies = changesData(chunk)
         ? this.#writes.pipeline(caller, [chunk], refuse, onExecuted)
         : this.#reads.pipeline(caller, [chunk]);
       return (await replies)[0] as Reply;
-    });
+    };
     const store = () =>
       this.#results.store(caller, command, onExecuted, () => run(command.name, command.args));
-    return retryInSteps(run, command, stepMax, store);
+    return retryInChunks(run, command, chunkElementsMax, store);
   };
 }

@@ -17,10 +17,9 @@ import { errorReplyOf } from "../../errors.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import type { CommandRunner, DataCommand, OnExecuted } from "../contract.ts";
 import { firstDenialOf } from "../gate.ts";
-import { restoreInParts } from "../large-restores.ts";
 import type { Read, StateReads } from "../state-reads.ts";
+import { type Run, runCalls } from "./calls.ts";
 import { partsOf } from "./result-rows.ts";
-import { runWith } from "../step-size.ts";
 
 /** Of a command whose target is changed each time. */
 const attemptsMax = 4;
@@ -66,8 +65,8 @@ export class LargeResults {
     onExecuted: OnExecuted | undefined,
     runWhole: () => Promise<Reply>,
   ): Promise<Reply> | undefined {
-    const isRestore = command.name === "restore";
-    if (!isRestore && loggedCommands.get(command.name)?.result === undefined) {
+    const { inParts, result } = loggedCommands.get(command.name) as Command;
+    if (inParts === undefined && result === undefined) {
       return undefined;
     }
     // Those of a client that gives up and tries again would pile up. One that has begun goes on.
@@ -76,8 +75,8 @@ export class LargeResults {
       if (isAbandoned?.() === true) {
         return cancelled;
       }
-      if (isRestore) {
-        return this.#restore(caller, command, onExecuted);
+      if (inParts !== undefined) {
+        return this.#storeInParts(caller, command, inParts, onExecuted);
       }
       for (let attempt = 1; ; attempt++) {
         const reply = await this.#attempt(caller, command, onExecuted);
@@ -94,18 +93,19 @@ export class LargeResults {
     return done;
   }
 
-  async #restore(
+  async #storeInParts(
     caller: Caller,
     command: DataCommand,
+    inParts: NonNullable<Command["inParts"]>,
     onExecuted: OnExecuted | undefined,
   ): Promise<Reply> {
     const draft = this.#newDraftName();
-    const run = runWith(async (name, args) => {
+    const run: Run = async (name, args) => {
       const [reply] = await this.#commands.run(caller, [{ ...command, name, args }], onExecuted);
       return reply as Reply;
-    });
+    };
     try {
-      return await restoreInParts(run, command.args, draft, this.#partBytesMax);
+      return await runCalls(run, inParts(command.args, utf8(draft), this.#partBytesMax));
     } finally {
       // Without effect on one that has taken the place of the key.
       this.#drop(draft).catch(errorReplyOf);

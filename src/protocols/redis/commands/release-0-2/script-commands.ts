@@ -1,0 +1,20 @@
+// What scripts of release 0.2 knew of the commands that are not on data.
+
+import type { ConnectionCommandSpec } from "../command.ts";
+
+/** Calling them was an unknown command, not a forbidden one. */
+const unknown = new Set(
+  "bgrewriteaof bgsave export failover lastsave lolwut migrate replconf".split(" "),
+);
+const forbidden = new Set(["wait", "waitaof"]);
+
+export function release02ConnectionCommand(
+  command: ConnectionCommandSpec,
+): ConnectionCommandSpec | undefined {
+  const { inScript: _, ...withoutBody } = command;
+  return unknown.has(command.name)
+    ? undefined
+    : forbidden.has(command.name)
+      ? withoutBody
+      : command;
+}
