@@ -7,8 +7,9 @@ import { flagBlocks } from "./reference/flags.ts";
 import { limitBlocks } from "./reference/limits.ts";
 import { page } from "./reference/markdown.ts";
 import { metricBlocks } from "./reference/metrics.ts";
-import { etcdBlocks, memcachedBlocks, redisBlocks } from "./reference/protocols.ts";
+import { etcdBlocks, memcachedBlocks } from "./reference/protocols.ts";
 import { quoratectlBlocks } from "./reference/quoratectl.ts";
+import { redisBlocks } from "./reference/redis.ts";
 
 const root = join(import.meta.dirname, "..");
 const folder = join(root, "docs", "reference");

@@ -1,4 +1,4 @@
-// The calls and commands of each protocol, from the tables that dispatch them.
+// etcd's RPCs and Memcached's commands, from the tables that dispatch them.
 
 import { type Rpc, type RpcAccess, rpcTable } from "../../src/protocols/etcd/index.ts";
 import { binaryCommands } from "../../src/protocols/memcached/protocol/binary-commands.ts";
@@ -49,8 +49,4 @@ export function memcachedBlocks(): string[] {
       ],
     ),
   ];
-}
-
-export function redisBlocks(): string[] {
-  return [];
 }
