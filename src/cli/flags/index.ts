@@ -1,6 +1,6 @@
 // The table of server flags: every flag of etcd's, and a few of our own, as data.
 //
-// Parsing, environment variables, the configuration file, --help and docs/compatibility.md all
+// Parsing, environment variables, the configuration file, --help and docs/reference/flags.md all
 // read this table and nothing else. A flag that etcd has and we do not is still a row, so that a
 // script written for etcd starts Quorate or is told in one line why not.
 

@@ -37,13 +37,22 @@ export function registerDataMetrics(registry: MetricsRegistry, source: DataMetri
     "quorate_data_size_in_use_bytes",
     "Size of what Redis and Memcached clients have stored.",
   );
-  const quota = gauge("quorate_data_quota_bytes", "What it may take at most; 0 for no limit.");
+  const quota = gauge(
+    "quorate_data_quota_bytes",
+    "The lower of --quota-data-bytes and maxmemory; 0 for no limit.",
+  );
   const evicts = gauge(
     "quorate_data_evicts",
     "1 if keys are evicted to make room, 0 if writes are refused.",
   );
-  const revision = gauge("quorate_data_revision", "Its current revision.");
-  const compacted = gauge("quorate_data_compacted_revision", "The revision it is compacted to.");
+  const revision = gauge(
+    "quorate_data_revision",
+    "Current revision of the Redis and Memcached data.",
+  );
+  const compacted = gauge(
+    "quorate_data_compacted_revision",
+    "Compacted revision of the Redis and Memcached data.",
+  );
   const expired = gauge(
     "quorate_data_expired_keys",
     "Keys, and hashes with fields, that have expired and are not removed yet.",

@@ -38,6 +38,7 @@ const backlogParkedBytesMax = 32 * 1024 * 1024;
 /**
  * A larger entry would not fit into a message between members, and nothing behind it would ever be
  * committed.
+ * @limit all: Size of a request in a cluster, whatever `--max-request-bytes` says. It is refused.
  */
 export const replicatedBytesMax: number = 63 * 1024 * 1024;
 

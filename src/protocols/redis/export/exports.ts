@@ -12,8 +12,12 @@ import { everything } from "../commands/rights.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { FileExport } from "./file-export.ts";
 
-/** Each may hold a batch of values, which has up to 64 MiB. */
+/**
+ * Each may hold a batch of values, which has up to 64 MiB.
+ * @limit redis: Exports that a member runs at once. Further ones wait.
+ */
 const exportsMax = 2;
+/** @limit redis: Time for which nobody reads an export. It fails. */
 export const exportIdleMsMax = 60_000;
 const pieceBytesTarget = 1024 * 1024;
 /** After this time a piece is sent however short it is: a longer request is logged as slow. */
