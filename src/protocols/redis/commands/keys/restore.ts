@@ -1,7 +1,7 @@
 // RESTORE: creates a key from a dump.
 //
 // A value that is too large for one log entry is added to a staging key in parts, and that then
-// replaces the key (docs/decisions/large-results.md). Two arguments name a staging key: its name,
+// replaces the key (docs/decisions/large-commands.md). Two arguments name a staging key: its name,
 // and the deadline that the last part has answered, or 0. Whether it exists tells nothing, since
 // all fields of a hash may have expired.
 
