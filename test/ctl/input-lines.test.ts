@@ -19,7 +19,9 @@ test.each(["next", "rest"] as const)("%s copies a long input once", async (metho
     0,
   );
   const line = `second ${pieces.join("")}`;
-  expect(String(read)).toBe(method === "next" ? line : `${line}\nlast`);
+  expect(typeof read === "string" ? read : new TextDecoder().decode(read)).toBe(
+    method === "next" ? line : `${line}\nlast`,
+  );
   expect(copiedBytes).toBeLessThan(2 * line.length);
   expect(await input.next()).toBe(method === "next" ? "last" : undefined);
 });
