@@ -1,46 +1,55 @@
-// requests: what all protocols share between the client and the member.
+// admission: decides for every protocol whether a request is served now, later or not at all.
 //
-// It determines who makes a request, limits how much a client may ask for, and counts and logs
-// requests. It knows no protocol.
+// Each rule is here once. A protocol describes its client and its operations, and translates a
+// refusal into its own words. This folder knows no wire format of clients.
 //
-// A front door parses its protocol, describes the client (client.ts), and asks `Callers` who that
-// is. It turns the request into a command or a read and passes the caller on with it. Rights on
-// keys are then checked by `NodeHandle.read` and by `apply`, so a door cannot forget them. Only
-// the rules of ACL users (acl-login.ts) are left to the Redis door.
+// - Who asks: a token, a login with name and password, or a certificate (auth/). A protocol whose
+//   requests carry credentials calls `Admission.authenticate`. One whose connections log in keeps a
+//   `ConnectedClient`, which also applies protected mode.
+// - How often: request-rates.ts, as a part of both.
+// - Permissions, the feature level that an operation needs, the quota, and waiting for space:
+//   operation-admission.ts. etcd's keys have a quota with an alarm instead (key-quota.ts).
+// - Memory for buffers and for what connections keep: client-memory.ts.
+// - The protocol's words for an error: error-translation.ts. When to send clients away: outage.ts.
 //
-// - A caller is identified by a token (simple-token.ts, jwt.ts), by a login of the connection with
-//   name and password (logins.ts), or by a certificate.
-// - A request that would take the store past its quota is refused (quota.ts), and so is one of a
-//   client that has sent too many (request-rates.ts).
-// - What connections keep between their requests shares one budget (state-budget.ts).
-// - Writes that come together share an entry of the log (gathered-writes.ts), for protocols whose
-//   clients expect an answer in well under a millisecond.
-// - Every protocol counts its requests in the same way, under names of its own
-//   (request-metrics.ts). Slow requests are logged (slow-requests.ts).
+// What is admitted goes to the node with its caller. Writes that arrive together can share an entry
+// of the log (write-batcher.ts), and are proposed again if users change meanwhile
+// (auth/reauthorized-writes.ts). Requests are counted (request-metrics.ts) and slow ones logged
+// (slow-requests.ts).
 //
-// Rules: an invalid token or password is an error and never an anonymous caller. No log line
-// contains a key, a value, a token or a password.
+// Rules: `NodeHandle.read` and `apply` check the permissions on keys, so no protocol can forget
+// them; only the rules of ACL users are left to Redis. An invalid token or password is an error and
+// never an anonymous caller. No log line contains a key, a value, a token or a password.
 //
 // Limits: each member counts failed logins, remembered passwords and request rates for itself.
 
-export { AclLogin } from "./acl-login.ts";
-export { Callers } from "./callers.ts";
-export type { Client } from "./client.ts";
+export { AclLogin } from "./auth/acl-login.ts";
+export { Callers } from "./auth/callers.ts";
+export type { Client } from "./auth/client.ts";
 export {
-  GatheredWrites,
+  WriteBatcher,
   type OnReplies,
-  type Gathering,
+  type BatchRules,
   type Separation,
-} from "./gathered-writes.ts";
-export { type JwtOptions, JwtTokens } from "./jwt.ts";
-export type { LoginAttempt } from "./logins.ts";
+} from "./write-batcher.ts";
+export { type JwtOptions, JwtTokens } from "./auth/jwt.ts";
+export type { LoginAttempt } from "./auth/logins.ts";
 export { outageOf, showsOutage, timeoutMsMin, type WatchedMember } from "./outage.ts";
-export { passwordBytesMax, readBcryptFile } from "./password-hasher.ts";
-export type { PasswordLogin } from "./password-login.ts";
-export { leaseCostBytes, pairOverheadBytes, type QuotaGate } from "./quota.ts";
-export { RenewedWrites } from "./renewed-writes.ts";
+export { passwordBytesMax, readBcryptFile } from "./auth/password-hasher.ts";
+export type { PasswordLogin } from "./auth/password-login.ts";
+export type { KeyQuota } from "./key-quota.ts";
+export { ReauthorizedWrites } from "./auth/reauthorized-writes.ts";
 export { type RequestKind, type RequestMetricNames, RequestMetrics } from "./request-metrics.ts";
-export { protectedModeText, Requests, type RequestsOptions } from "./requests.ts";
+export { Admission, type AdmissionOptions } from "./admission.ts";
+export { type ClientOrigin, ConnectedClient, protectedModeText } from "./connected-client.ts";
+export { type ErrorWords, translateError } from "./error-translation.ts";
+export {
+  type AdmissionRules,
+  type KeyPermissions,
+  OperationAdmission,
+  permissionsOf,
+  type Refusals,
+} from "./operation-admission.ts";
 export type { SlowRequests } from "./slow-requests.ts";
-export { StateBudget, type StateOwner } from "./state-budget.ts";
+export { StateBudget } from "./state-budget.ts";
 export { expectKind, succeeded } from "./results.ts";

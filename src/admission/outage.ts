@@ -1,5 +1,5 @@
-// Tells a member that cannot serve anybody from one that is only busy. A majority may go on without
-// the former, so doors send its clients away.
+// Detects that this member cannot serve anybody, as opposed to being busy. A majority may go on
+// without it, so protocols disconnect their clients, which then look for another member.
 
 import { type MemberId, noMember } from "../base/index.ts";
 

@@ -3,8 +3,8 @@
 // of a second at once. A stream counts as one request.
 
 import { QuorateError, TokenBucket } from "../base/index.ts";
-import type { Callers } from "./callers.ts";
-import type { Client } from "./client.ts";
+import type { Callers } from "./auth/callers.ts";
+import type { Client } from "./auth/client.ts";
 
 /** A bucket that was left alone for so long is full: the same as none. */
 const idleMs = 1_000;
@@ -24,6 +24,13 @@ export class RequestRates {
 
   /** Throws tooManyRequests when the client has none left. */
   check(client: Client, nowMs: number): void {
+    if (!this.take(client, nowMs)) {
+      throw new QuorateError("tooManyRequests");
+    }
+  }
+
+  /** Counts a request. False when the client has none left. */
+  take(client: Client, nowMs: number): boolean {
     if (nowMs - this.#sinceMs > idleMs) {
       this.#older = this.#recent;
       this.#recent = new Map();
@@ -35,23 +42,13 @@ export class RequestRates {
       bucket = this.#older.get(name) ?? new TokenBucket(this.#perSecond, this.#perSecond);
       this.#recent.set(name, bucket);
     }
-    if (!bucket.take(nowMs)) {
-      throw new QuorateError("tooManyRequests");
-    }
+    return bucket.take(nowMs);
   }
 
+  /** A request with an invalid token counts for its host. */
   #nameOf(client: Client): string {
     const { address } = client;
-    const host = address.slice(0, address.lastIndexOf(":"));
-    try {
-      const { user } = this.#callers.of(client);
-      return user === "" ? host : `user ${user}`;
-    } catch (error) {
-      if (!(error instanceof QuorateError)) {
-        throw error;
-      }
-      // A token that is not good: the request is refused for that, and counts for its host.
-      return host;
-    }
+    const user = this.#callers.userOf(client);
+    return user === "" ? address.slice(0, address.lastIndexOf(":")) : `user ${user}`;
   }
 }

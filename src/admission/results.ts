@@ -1,4 +1,4 @@
-// The result of applying a command: a value that a front door encodes, or an error.
+// Unwraps the result of an applied command, and throws its error.
 
 import { QuorateError } from "../base/index.ts";
 import type { CommandResult, ErrorResult } from "../node/handle.ts";

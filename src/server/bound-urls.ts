@@ -18,7 +18,7 @@ export function withBoundPorts(
   return advertised.map((url) => (port === undefined ? url : url.replace(anyPort, `:${port}`)));
 }
 
-/** A peer port listened on before the member that it is for is there. */
+/** A peer port that is bound before its member exists. */
 export interface HeldPeerPort {
   /** The configuration with the port got. */
   readonly config: ServerConfig;
@@ -26,7 +26,7 @@ export interface HeldPeerPort {
   readonly transport: PeerTransport;
   /** The port is not one that was asked for, and may be another one than last time. */
   readonly wasChosen: boolean;
-  /** Lets go of a port that was not handed over. */
+  /** Closes a port that was not handed over. */
   release(): Promise<void>;
 }
 

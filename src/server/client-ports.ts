@@ -4,7 +4,7 @@
 import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from "../net/http2/index.ts";
 import type { Logger } from "../base/index.ts";
 import { Http1Door } from "../net/http/index.ts";
-import type { HttpDoor, HttpEntrance } from "./http/routes.ts";
+import type { HttpFrontEnd, HttpEndpoint } from "./http/routes.ts";
 import {
   type BufferedTotal,
   ClientPort,
@@ -23,7 +23,7 @@ export interface ClientPortParts {
   readonly grpc: GrpcServer;
   /** What `grpc` was made with. */
   readonly grpcOptions: GrpcServerOptions;
-  readonly http: HttpDoor;
+  readonly http: HttpFrontEnd;
   /** Undefined when no address serves Redis clients. */
   readonly redis: FrontEnd | undefined;
   readonly memcached: FrontEnd | undefined;
@@ -56,7 +56,7 @@ export class ClientPorts {
       urls,
       only,
     });
-    const httpDoors = (entrance: HttpEntrance): FrontEnd[] => [
+    const httpFrontEnds = (entrance: HttpEndpoint): FrontEnd[] => [
       createGrpcServer("direct", { ...grpcOptions, onHttpRequest: entrance.handle }),
       new Http1Door(entrance.server),
     ];
@@ -65,9 +65,9 @@ export class ClientPorts {
       grpc,
       config.redisOnClientUrls ? redis : undefined,
       config.memcachedOnClientUrls ? memcached : undefined,
-    ].filter((door) => door !== undefined);
+    ].filter((frontEnd) => frontEnd !== undefined);
     this.#entries = isSplit(config)
-      ? [entry(listenClientUrls, shared), entry(listenClientHttpUrls, httpDoors(http))]
+      ? [entry(listenClientUrls, shared), entry(listenClientHttpUrls, httpFrontEnds(http))]
       : [entry(listenClientUrls, [...shared, new Http1Door(http.server)])];
     for (const [urls, only] of [
       [config.listenRedisUrls, redis],
@@ -78,7 +78,7 @@ export class ClientPorts {
       }
     }
     if (listenMetricsUrls.length > 0) {
-      this.#entries.push(entry(listenMetricsUrls, httpDoors(http.monitoring)));
+      this.#entries.push(entry(listenMetricsUrls, httpFrontEnds(http.monitoring)));
     }
   }
 
@@ -132,12 +132,12 @@ export function isSplit({ listenClientHttpUrls }: ServerConfig): boolean {
 
 /** One listener for each host and port: http and https URLs may share it. */
 function addressesOf(urls: readonly ServerUrl[]): ListenAddress[] {
-  const byPlace = new Map<string, ListenAddress>();
+  const byEndpoint = new Map<string, ListenAddress>();
   for (const url of urls) {
     const { host, port, scheme } = url;
-    const place = `${host} ${port}`;
-    const known = byPlace.get(place);
-    byPlace.set(place, {
+    const endpoint = `${host} ${port}`;
+    const known = byEndpoint.get(endpoint);
+    byEndpoint.set(endpoint, {
       host,
       port,
       path: isUnixSocket(url) ? host : undefined,
@@ -145,5 +145,5 @@ function addressesOf(urls: readonly ServerUrl[]): ListenAddress[] {
       tls: scheme === "https" || scheme === "unixs" || known?.tls === true,
     });
   }
-  return [...byPlace.values()];
+  return [...byEndpoint.values()];
 }

@@ -29,7 +29,7 @@ export interface AuthConfig {
 
 /** TLS, and who may connect. */
 export interface SecurityConfig {
-  /** Keeps strangers from Redis and Memcached without users, and from the peer port with them. */
+  /** Without users, refuses remote Redis and Memcached clients; with users, verifies peers. */
   readonly protectedMode: boolean;
   /** Of the ports of clients; undefined when no certificate was asked for. */
   readonly clientTls: TlsSettings | undefined;
@@ -42,7 +42,7 @@ export interface SecurityConfig {
   readonly hostNamesAllowed: readonly string[];
 }
 
-/** Where a server is reached, and its cluster's beginning. */
+/** A server's addresses, and its initial cluster. */
 export interface ClusterConfig {
   readonly listenClientUrls: readonly ServerUrl[];
   /** When there are any, they alone serve HTTP and the client URLs gRPC alone. */
@@ -156,7 +156,7 @@ export const memoryBudgetBytesMin = memoryBudgetBytesDefault / 16;
 export const electionTimeoutMsMax = 50_000;
 /** The quota when none is given, bytes (etcd's DefaultQuotaBytes). */
 export const quotaBytesDefault = 2 * 1024 * 1024 * 1024;
-/** Values of the most that etcd recommends for a request, and room for their keys. */
+/** Values of the most that etcd recommends for a request, plus their keys. */
 export const operationSizeBytesDefault: number = 10 * 1024 * 1024 + 64 * 1024;
 
 /**
@@ -169,7 +169,7 @@ export const extraStreamsDefault = 100_000;
 export const quotaCompactionRetentionMsDefault = 300_000;
 export const dataQuotaBytesDefault = 8 * 1024 * 1024 * 1024;
 
-/** Holds the relation of heartbeat and election timeout; the texts are etcd's. */
+/** Checks the relation of heartbeat and election timeout; the texts are etcd's. */
 export function checkTimes(heartbeatIntervalMs: number, electionTimeoutMs: number): void {
   if (heartbeatIntervalMs === 0) {
     throw new ConfigError("--heartbeat-interval must be >0 (set to 0ms)");

@@ -7,7 +7,7 @@ export interface FeatureGate {
   readonly name: string;
   /** etcd's, for the metric etcd_server_feature_enabled. */
   readonly stage: "ALPHA" | "BETA";
-  /** What is so when nothing is said. */
+  /** The value when no flag sets it. */
   readonly default: boolean;
   /** Whether it can be changed; else `default` is how it is. */
   readonly works: boolean;
@@ -37,7 +37,7 @@ export const featureGates: readonly FeatureGate[] = [
   gate("TxnModeWriteWithSharedBuffer", "BETA", true, false, "No meaning here: no such buffer."),
 ];
 
-/** As etcd tells which gates are on. */
+/** Reports which gates are on, under etcd's metric. */
 export function registerGates(
   registry: MetricsRegistry,
   inForce: ReadonlyMap<string, boolean>,

@@ -33,7 +33,7 @@ function textOf(members: readonly InitialMember[]): string {
 }
 
 /**
- * Holds that the cluster contains this member and no address twice, and, where the cluster is
+ * Checks that the cluster contains this member and no address twice, and, where the cluster is
  * new, that this member's addresses in it are the advertised ones.
  */
 export function checkInitialCluster(

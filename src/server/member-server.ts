@@ -17,26 +17,23 @@ import type { Logger, Rng } from "../base/index.ts";
 import { createGrpcServer } from "../net/http2/index.ts";
 import type { GrpcServer, GrpcServerOptions } from "../net/http2/index.ts";
 import { createPeerHttpServer } from "./http/peer-routes.ts";
-import { createHttpDoor, type HttpDoor } from "./http/routes.ts";
+import { createHttpFrontEnd, type HttpFrontEnd } from "./http/routes.ts";
 import type { HttpVersions } from "./http/versions.ts";
 import { AutoCompaction, openMember, peerMetrics, QuorateNode } from "../node/index.ts";
 import type { NodeConfig, NodeStatus, OpenedMember } from "../node/index.ts";
 import { TcpPeerNetwork } from "../peer/index.ts";
 import type { PeerTransport } from "../peer/index.ts";
-import { type BufferedTotal } from "../net/listener/index.ts";
-import { Requests } from "../admission/index.ts";
+import { Admission } from "../admission/index.ts";
 import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
 import { type HeldPeerPort, holdPeerPort, withBoundPorts } from "./bound-urls.ts";
-import { makeClientMemory } from "./client-memory.ts";
 import { ClientPorts, isSplit } from "./client-ports.ts";
-import { makeDataDoors } from "./data-doors.ts";
-import { readLateFiles } from "./late-files.ts";
+import { makeKeyspaceFrontEnds } from "./keyspace-front-ends.ts";
+import { preloadFiles } from "./preload-files.ts";
 import type { InitialMember, ServerConfig } from "./config.ts";
 import { dashboardOptions } from "./dashboard.ts";
 import { warnOfExposure } from "./exposure.ts";
 import { registerGates } from "./feature-gates.ts";
-import { lastWrites, lastWritesMs } from "./last-writes.ts";
-import { clientStateBytesMax } from "./memory-budget.ts";
+import { drainWrites, drainWritesMs } from "./drain-writes.ts";
 import { registeredOperations } from "./operations.ts";
 import { PeerProtection } from "./peer-protection.ts";
 import { checkPorts } from "./port-check.ts";
@@ -47,7 +44,7 @@ import { quorateVersion } from "./version.ts";
 /** Streams do not end by themselves: they are ended this long after clients are told to go. */
 const streamsMs = 500;
 /** How long clients may take to read their last answers, milliseconds. */
-const farewellMs = 1_500;
+const lastRepliesMs = 1_500;
 
 /** What differs between the ways to run a server. */
 export interface ServerParts {
@@ -72,7 +69,7 @@ export async function startServer(
     throw new ConfigError(fault);
   }
   await checkPorts(given);
-  readLateFiles();
+  preloadFiles();
   const own = given.dataDir === "" ? new MemoryDisk() : diskAt(given.dataDir, given.walDir);
   const disk = parts.disk ?? own;
   const security = await openSecurity(given, disk, logger);
@@ -162,9 +159,9 @@ export class MemberServer {
   readonly #node: QuorateNode;
   readonly #network: TcpPeerNetwork;
   readonly #peerProtection: PeerProtection;
-  readonly #requests: Requests;
+  readonly #admission: Admission;
   readonly #api: Api;
-  readonly #http: HttpDoor;
+  readonly #http: HttpFrontEnd;
   readonly #grpc: GrpcServer;
   readonly #ports: ClientPorts;
   readonly #versions: HttpVersions;
@@ -196,11 +193,10 @@ export class MemberServer {
     this.#peerProtection = this.#makePeerProtection(registry, security);
     this.#network = this.#makeNetwork(member, rng, registry, security);
     this.#node = this.#makeNode(member, rng, registry, fail);
-    this.#requests = this.#makeRequests(security);
-    const clientMemory = makeClientMemory(registry, this.#clock, this.#requests.state);
-    const { buffered, largeReplies, requestWaits } = clientMemory;
-    this.#api = this.#makeApi(rng, registry, buffered);
-    this.#http = createHttpDoor({
+    this.#admission = this.#makeAdmission(security, registry);
+    const { buffered, largeReplies, requestWaits } = this.#admission.memory;
+    this.#api = this.#makeApi(rng, registry);
+    this.#http = createHttpFrontEnd({
       buffered,
       requestWaits,
       handle: this.#node,
@@ -211,7 +207,7 @@ export class MemberServer {
       gateway: config.jsonGateway
         ? { services: this.#api.services, onCallEnd: this.#api.onCallEnd, buffered, largeReplies }
         : undefined,
-      dashboard: dashboardOptions(config, this.#node, this.#requests, this.#clock, rng),
+      dashboard: dashboardOptions(config, this.#node, this.#admission, this.#clock, rng),
       access: {
         corsOrigins: config.corsOrigins,
         hostNames: config.hostNamesAllowed,
@@ -223,14 +219,12 @@ export class MemberServer {
     this.#api.registerOn(this.#grpc);
     const { clientTls: tls } = security;
     const http = this.#http;
-    const { redis, memcached } = makeDataDoors(config, {
+    const { redis, memcached } = makeKeyspaceFrontEnds(config, {
       node: this.#node,
-      requests: this.#requests,
+      admission: this.#admission,
       clock: this.#clock,
       rng,
       registry,
-      largeReplies,
-      buffered,
       refusedConnections: () => this.#ports.refusedConnections,
     });
     const parts = { grpc: this.#grpc, grpcOptions, http, redis, memcached, tls, buffered, logger };
@@ -251,11 +245,11 @@ export class MemberServer {
       this.#clientUrls = withBoundPorts(advertiseClientUrls, listenClientUrls, early);
     }
     // While the member looks for its leader; once more when all of the log is applied.
-    this.#requests.expectLogins();
+    this.#admission.expectLogins();
     await this.#node.start();
     this.#compaction?.start();
     await this.#node.untilReady();
-    this.#requests.expectLogins();
+    this.#admission.expectLogins();
     if (this.#stopping !== undefined) {
       throw new QuorateError("stopped");
     }
@@ -321,15 +315,15 @@ export class MemberServer {
     this.#peerProtection.stop();
     this.#compaction?.stop();
     this.#api.shutdown();
-    this.#requests.close();
+    this.#admission.close();
     await this.#node.handOver();
     this.#http.close();
-    const drained = this.#ports.close(streamsMs + lastWritesMs + farewellMs);
+    const drained = this.#ports.close(streamsMs + drainWritesMs + lastRepliesMs);
     await Promise.race([drained, sleep(streamsMs, undefined, { ref: false })]);
-    await lastWrites(() => this.#node.status().pendingProposals, this.failed);
+    await drainWrites(() => this.#node.status().pendingProposals, this.failed);
     this.#api.endStreams();
     await this.#node.stop();
-    await Promise.race([drained, sleep(farewellMs, undefined, { ref: false })]);
+    await Promise.race([drained, sleep(lastRepliesMs, undefined, { ref: false })]);
     await this.#ports.abort();
   }
 
@@ -339,18 +333,18 @@ export class MemberServer {
     this.#http.close();
     const closed = Promise.all([this.#network.close(), this.#ports.abort()]);
     this.#api.shutdown();
-    this.#requests.close();
+    this.#admission.close();
     await closed;
   }
 
-  #makeRequests(security: Security): Requests {
+  #makeAdmission(security: Security, registry: PrometheusRegistry): Admission {
     const config = this.#config;
-    return new Requests({
+    return new Admission({
       handle: this.#node,
       clock: this.#clock,
       logger: this.#logger,
       requestBytesMax: config.requestSizeBytesMax,
-      stateBytesMax: clientStateBytesMax(),
+      registry,
       slowRequestMs: config.slowRequestMs,
       requestsPerSecondMax: config.requestsPerSecondMax,
       jwt: security.jwt,
@@ -360,17 +354,16 @@ export class MemberServer {
     });
   }
 
-  #makeApi(rng: Rng, registry: PrometheusRegistry, buffered: BufferedTotal): Api {
+  #makeApi(rng: Rng, registry: PrometheusRegistry): Api {
     const config = this.#config;
     return createApi({
-      requests: this.#requests,
+      admission: this.#admission,
       clock: this.#clock,
       rng,
       logger: this.#logger,
       metrics: registry,
       etcdVersion: config.emulatedVersion,
       storageVersion: this.#versions.storage,
-      buffered,
       txnOpsMax: config.txnOpsMax,
       electionTimeoutMs: config.electionTimeoutMs,
     });

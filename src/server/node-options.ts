@@ -18,7 +18,7 @@ import {
 } from "./config.ts";
 import { featureGates } from "./feature-gates.ts";
 import { wasFounded } from "../storage/index.ts";
-import { defaultMemoryBudgetBytes } from "./memory-budget.ts";
+import { defaultMemoryBudgetBytes } from "./cache-size.ts";
 import { checkAdvertisedUrls, parseUrls, type ServerUrl, toListenUrls } from "./urls.ts";
 
 /** Paths of PEM files. They are read again when they change. */
@@ -123,9 +123,11 @@ const anyLoopbackPort = "http://127.0.0.1:0";
 
 /** Throws ConfigError, which names the option. */
 export function configOf(options: NodeOptions): ServerConfig {
-  const stranger = Object.keys(options).find((key) => !known.has(key));
-  if (stranger !== undefined) {
-    throw new ConfigError(`startNode has no option "${stranger}"; it has ${[...known].join(", ")}`);
+  const unknownOption = Object.keys(options).find((key) => !known.has(key));
+  if (unknownOption !== undefined) {
+    throw new ConfigError(
+      `startNode has no option "${unknownOption}"; it has ${[...known].join(", ")}`,
+    );
   }
   const name = options.name ?? "default";
   const heartbeatIntervalMs = whole("heartbeatIntervalMs", options.heartbeatIntervalMs ?? 100);
@@ -420,7 +422,7 @@ const optionOfFlag: readonly (readonly [string, string])[] = [
   ["--initial-cluster", "cluster.members"],
 ];
 
-/** The message in an embedder's words: what both share speaks of flags. */
+/** Replaces the names of flags in a message by those of an embedder's options. */
 export function inEmbeddersWords(error: unknown): unknown {
   return error instanceof ConfigError
     ? new ConfigError(

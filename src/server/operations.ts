@@ -1,4 +1,4 @@
-// The commands that front doors add to the log. All members of a cluster know the same, and so do
+// The commands that protocols add to the log. All members of a cluster know the same, and so do
 // the tools that read a data directory.
 
 import { memcachedTransaction } from "../protocols/memcached/index.ts";

@@ -1,4 +1,4 @@
-// Whoever speaks the members' protocol passes by all rights. So where clients need a login or a
+// Whoever speaks the members' protocol bypasses all permissions. So where clients need a login or a
 // certificate and members need no certificate, protected mode has them verified by dialback
 // (peer/dialback.ts). The log and a metric tell of such a peer port.
 
@@ -101,7 +101,7 @@ export class PeerProtection implements DialbackRules {
     }
   }
 
-  /** Nothing tells of a new feature level. */
+  /** Polls, since there is no notification of a new feature level. */
   #checkLater(): void {
     this.#timer = this.#parts.clock.after(checkIntervalMs, () => {
       this.#enforce();

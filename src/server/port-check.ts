@@ -10,26 +10,26 @@ import { isUnixSocket } from "./urls.ts";
 
 const connectMsMax = 100;
 
-interface Place {
+interface Endpoint {
   readonly host: string;
   readonly port: number;
 }
 
 /** Rejects with the system's error for the first address that cannot be listened on. */
 export async function checkPorts(config: ServerConfig): Promise<void> {
-  const places = new Map<string, Place>();
+  const endpoints = new Map<string, Endpoint>();
   for (const url of [...config.listenPeerUrls, ...clientListenUrls(config)]) {
     const { host, port } = url;
     if (isUnixSocket(url)) {
       await clearStaleSocket(host);
     } else if (port !== 0) {
       // Port 0 is any free one.
-      places.set(`${host} ${port}`, { host, port });
+      endpoints.set(`${host} ${port}`, { host, port });
     }
   }
-  for (const place of places.values()) {
-    if (!(await canBind(place))) {
-      await listenOnce(place);
+  for (const endpoint of endpoints.values()) {
+    if (!(await canBind(endpoint))) {
+      await listenOnce(endpoint);
     }
   }
 }
@@ -38,7 +38,7 @@ export async function checkPorts(config: ServerConfig): Promise<void> {
  * Without listening: a program that waits for the port to open would connect, and be reset. Node.js
  * binds only to listen or to connect, so the socket connects to itself.
  */
-async function canBind({ host, port }: Place): Promise<boolean> {
+async function canBind({ host, port }: Endpoint): Promise<boolean> {
   const found = await lookup(host).catch(() => undefined);
   if (found === undefined) {
     return false;
@@ -58,10 +58,10 @@ async function canBind({ host, port }: Place): Promise<boolean> {
 }
 
 /** Fails as the server would. */
-function listenOnce(place: Place): Promise<void> {
+function listenOnce(endpoint: Endpoint): Promise<void> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.once("error", reject);
-    server.listen(place, () => server.close(() => resolve()));
+    server.listen(endpoint, () => server.close(() => resolve()));
   });
 }

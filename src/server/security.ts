@@ -160,7 +160,7 @@ export function peerTransport(
   });
 }
 
-/** Lines a second that strangers can put into the log. */
+/** Lines a second that unauthenticated clients can put into the log. */
 const refusalLinesMax = 10;
 
 function refusalLog(logger: Logger, message: string): (from: string, reason: string) => void {

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import type { AuthReader } from "../../src/state/auth/index.ts";
 import type { Caller } from "../../src/base/index.ts";
-import { RenewedWrites } from "../../src/admission/index.ts";
+import { ReauthorizedWrites } from "../../src/admission/index.ts";
 import { RawClient, talk } from "../protocols/redis/support/door-world.ts";
 import { connectTo, portOf, SecuredCluster } from "./secured-cluster.ts";
 
@@ -78,7 +78,7 @@ it.each(places)("the Lock service at the %s serves every client in turn", async 
 
 it("repeats a write only when the one before it is done", async () => {
   const auth = { renewed: ({ user }: Caller) => ({ user, authRevision: 2 }) } as AuthReader;
-  const writes = new RenewedWrites({ auth });
+  const writes = new ReauthorizedWrites({ auth });
   const steps: string[] = [];
   const write = (name: string) =>
     writes.run({ user: "ann", authRevision: 1 }, async ({ authRevision }) => {

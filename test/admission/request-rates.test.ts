@@ -21,12 +21,12 @@ async function exhaustedMember(): Promise<Exhausted> {
   const server = await startServer(config, silentLogger);
   onTestFinished(() => server.stop());
   const port = Number(new URL(server.clientUrls[0] ?? "").port);
-  const { check } = RequestRates.prototype;
+  const { take } = RequestRates.prototype;
   let nowMs = 0;
-  const spy = vi.spyOn(RequestRates.prototype, "check");
+  const spy = vi.spyOn(RequestRates.prototype, "take");
   onTestFinished(() => spy.mockRestore());
   spy.mockImplementation(function (this: RequestRates, client) {
-    check.call(this, client, nowMs);
+    return take.call(this, client, nowMs);
   });
   await talk(new RawClient(port), [["set a 0 0 1;1", "STORED;"]]);
   const redis = await talk(new RawClient(port), [
@@ -74,7 +74,7 @@ it.for([
   "lets a write wait whose client would not hear of a refusal: %#",
   async ([sent, found]) => {
     const { port, refill } = await exhaustedMember();
-    const { mock } = vi.mocked(RequestRates.prototype.check);
+    const { mock } = vi.mocked(RequestRates.prototype.take);
     const checksBefore = mock.calls.length;
     const client = new RawClient(port).send(`${sent};`.replaceAll(";", "\r\n"));
     await expect.poll(() => mock.calls.length).toBeGreaterThan(checksBefore + 2);
@@ -121,7 +121,7 @@ it.for([
   ["CLIENT REPLY OFF;MULTI;INCR a;EXEC;CLIENT REPLY ON", "+OK;", "$1;2;"],
 ] as const)("lets commands wait whose replies are off: %s", async ([sent, answer, found]) => {
   const { redis, refill } = await exhaustedMember();
-  const { mock } = vi.mocked(RequestRates.prototype.check);
+  const { mock } = vi.mocked(RequestRates.prototype.take);
   const checksBefore = mock.calls.length;
   redis.send(`${sent};`.replaceAll(";", "\r\n"));
   await expect.poll(() => mock.calls.length).toBeGreaterThan(checksBefore + 6);
@@ -131,7 +131,7 @@ it.for([
 
 it("keeps nothing waiting for a client that is gone", async () => {
   const { port, redis, refill } = await exhaustedMember();
-  const { mock } = vi.mocked(RequestRates.prototype.check);
+  const { mock } = vi.mocked(RequestRates.prototype.take);
   const checksBefore = mock.calls.length;
   redis.send(`CLIENT REPLY OFF\r\n${"INCR a\r\n".repeat(5_000)}`);
   await expect.poll(() => mock.calls.length).toBeGreaterThan(checksBefore + 2);

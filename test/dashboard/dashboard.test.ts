@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { nobody, silentLogger } from "../../src/base/index.ts";
-import { createHttpDoor, type HttpDoor } from "../../src/server/http/routes.ts";
+import { createHttpFrontEnd, type HttpFrontEnd } from "../../src/server/http/routes.ts";
 import { Inspection } from "../../src/protocols/redis/index.ts";
 import { makeWorld } from "../protocols/etcd/harness.ts";
 import { replyMemory } from "../protocols/etcd/gateway/gateway-support.ts";
@@ -16,13 +16,13 @@ function scriptNames(): string[] {
   return names.filter((name) => name.endsWith(".ts"));
 }
 
-let door: HttpDoor;
+let door: HttpFrontEnd;
 let port: Server;
 let base: string;
 
 beforeAll(async () => {
   const world = makeWorld();
-  door = createHttpDoor({
+  door = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,

@@ -6,7 +6,7 @@ import type { Answer } from "../../src/protocols/memcached/commands/result.ts";
 import { BinaryParser } from "../../src/protocols/memcached/protocol/binary-parser.ts";
 import { Input } from "../../src/protocols/memcached/protocol/input.ts";
 import { TextParser } from "../../src/protocols/memcached/protocol/text-parser.ts";
-import { Turn } from "../../src/protocols/memcached/protocol/request.ts";
+import { Action } from "../../src/protocols/memcached/protocol/request.ts";
 import { AccessTimes } from "../../src/protocols/memcached/session/access-times.ts";
 import type { Session } from "../../src/protocols/memcached/session/session.ts";
 import { Output } from "../../src/net/listener/index.ts";
@@ -80,7 +80,10 @@ const binary = fc
 
 /** What parsers ask of a connection. */
 function sessionOf(isLoggedIn: boolean): Session {
-  return { isLoggedIn, member: { buffered: new BufferedTotal() } } as unknown as Session;
+  return {
+    client: { isLoggedIn },
+    member: { admission: { memory: { buffered: new BufferedTotal() } } },
+  } as unknown as Session;
 }
 
 const accessTimes = new AccessTimes();
@@ -104,7 +107,7 @@ function parse(
       input.feed(Buffer.from(bytes.subarray(from, end)));
       from = end;
       for (let next = parser.next(session); next !== undefined; next = parser.next(session)) {
-        if (next instanceof Turn) {
+        if (next instanceof Action) {
           found.push("turn");
           continue;
         }

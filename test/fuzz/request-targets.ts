@@ -4,7 +4,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { createServer } from "node:http";
 import * as fc from "fast-check";
-import { JwtTokens } from "../../src/admission/jwt.ts";
+import { JwtTokens } from "../../src/admission/auth/jwt.ts";
 import { HpackDecoder, HpackError } from "../../src/net/http2/hpack/decoder.ts";
 import { speaksHttp2 } from "../../src/net/http2/http2-preface.ts";
 import { Http1Door } from "../../src/net/http/index.ts";

@@ -5,7 +5,7 @@ import { MetricsRegistry, emptyBytes, silentLogger } from "../../src/base/index.
 import type { Clock, Rng } from "../../src/base/index.ts";
 import { createApi } from "../../src/protocols/etcd/index.ts";
 import type { CallContext } from "../../src/net/http2/index.ts";
-import { Requests } from "../../src/admission/index.ts";
+import { Admission } from "../../src/admission/index.ts";
 import { Router } from "../../src/net/http2/request-head.ts";
 import type { Target } from "../../src/net/http2/request-head.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
@@ -15,9 +15,15 @@ export class Door {
 
   constructor(handle: NodeHandle, clock: Clock, rng: Rng) {
     const logger = silentLogger;
-    const requests = new Requests({ handle, clock, logger, requestBytesMax: 1024 * 1024 });
+    const admission = new Admission({
+      registry: new MetricsRegistry(),
+      handle,
+      clock,
+      logger,
+      requestBytesMax: 1024 * 1024,
+    });
     const api = createApi({
-      requests,
+      admission,
       clock,
       rng,
       logger,

@@ -49,7 +49,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     packages: ["node", "@grpc/grpc-js"],
   },
   node: { level: 4, folders: belowNode, packages: ["node"] },
-  admission: { level: 5, folders: ["wire"], packages: ["node", "jose"] },
+  admission: { level: 5, folders: ["wire", "net/listener"], packages: ["node", "jose"] },
   "protocols/etcd": {
     level: 6,
     folders: ["wire", "net/listener", "net/http", "net/http2", "admission"],

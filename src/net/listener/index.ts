@@ -56,7 +56,6 @@ export { deferredFrontEnd } from "./deferred-front-end.ts";
 export type { FrontEnd } from "./front-end.ts";
 export { InputQueue } from "./flow/input-queue.ts";
 export { LargeReplies, noRoomForReply } from "./flow/large-replies.ts";
-export { type Admission, LargeRequests } from "./flow/large-requests.ts";
 export {
   largeRequestBytesMin,
   mediumRequestBytesMin,
@@ -77,4 +76,3 @@ export { remoteAddressOf, TlsAcceptor } from "./tls-acceptor.ts";
 export type { ClientTls } from "./tls-handshakes.ts";
 export { type UnreadLimits, unreadLimits } from "./flow/unread-limits.ts";
 export { UnreadWatch, type WatchedSocket } from "./flow/unread-watch.ts";
-export { bulkBytesMin, BulkWriter, WriteBacklog } from "./flow/write-backlog.ts";

@@ -1,13 +1,13 @@
-// api: etcd's v3 services over a NodeHandle.
+// etcd: etcd's v3 services over a NodeHandle.
 //
-// The transport hands a call's raw bytes to the gate (call/gate.ts), which refuses calls that this
-// member may not serve now, or not to this client. The service then decodes the request, checks its
-// shape, and proposes a command or reads, naming the caller. The reply is encoded around stored
-// bytes.
+// The transport hands a call's raw bytes to the interceptor (call/interceptor.ts), which refuses
+// calls that this member may not serve now, or not to this client. The service then decodes the
+// request, checks its shape, and proposes a command or reads, naming the caller. The reply is
+// encoded around stored bytes.
 //
-// - call/: what every call passes: the gate, the table of methods, errors, metrics.
+// - call/: what every call passes: the interceptor, the table of methods, errors, metrics.
 // - kv/: keys, transactions, leases, and puts with a time to live.
-// - range/: ranges that are too large to read in one go.
+// - range/: ranges that are too large to read at once.
 // - watch/: many watches on one stream.
 // - recipes/: the Lock and Election services.
 // - admin/: members, users, maintenance, health and reflection.
@@ -18,7 +18,7 @@
 //   answer, anything else is a fault and is logged (call/errors.ts).
 // - The bytes of a client's request go into the log as they came.
 //
-// Limits: an answer that takes much memory is made in pieces that wait for their turn
+// Limits: a reply that takes much memory is built in chunks that wait for it
 // (range/large-range.ts), or is refused (kv/result-size.ts, watch/watch-table.ts). A method without
 // a handler answers UNIMPLEMENTED, by which clients of newer versions know that it is missing.
 
@@ -29,7 +29,7 @@ import { authService } from "./admin/auth.ts";
 import { clusterService } from "./admin/cluster.ts";
 import { ApiContext, type ApiOptions } from "./call/context.ts";
 import { electionService } from "./recipes/election.ts";
-import { Gate } from "./call/gate.ts";
+import { Interceptor } from "./call/interceptor.ts";
 import { HealthService } from "./admin/health.ts";
 import { kvService } from "./kv/kv.ts";
 import { LeaderMonitor } from "./call/leader-monitor.ts";
@@ -61,9 +61,9 @@ export interface Api {
 
 export function createApi(options: ApiOptions): Api {
   const api = new ApiContext(options);
-  const metrics = new RpcMetrics(options.metrics, options.requests.slow);
+  const metrics = new RpcMetrics(options.metrics, options.admission.slow);
   const leader = new LeaderMonitor(api);
-  const gate = new Gate(api, metrics, leader);
+  const interceptor = new Interceptor(api, metrics, leader);
   const health = new HealthService(api);
   const written = [
     kvService(api),
@@ -77,7 +77,7 @@ export function createApi(options: ApiOptions): Api {
     health,
     ...reflectionServices(api),
   ];
-  const services = guardedServices(written, gate);
+  const services = guardedServices(written, interceptor);
   return {
     services,
     registerOn: (server) => {
@@ -87,7 +87,7 @@ export function createApi(options: ApiOptions): Api {
     },
     onCallEnd: metrics.callEnded,
     onTraffic: metrics.traffic,
-    endStreams: () => gate.endStreams(),
+    endStreams: () => interceptor.endStreams(),
     shutdown: () => {
       health.shutdown();
       leader.close();
@@ -96,12 +96,12 @@ export function createApi(options: ApiOptions): Api {
 }
 
 /** The services of the table, in its order: each method guarded, or unimplemented. */
-function guardedServices(written: readonly Service[], gate: Gate): Service[] {
+function guardedServices(written: readonly Service[], interceptor: Interceptor): Service[] {
   const services = new Map<string, Record<string, MethodHandler>>();
   for (const rpc of rpcTable) {
     const methods = services.getOrInsert(rpc.service, {});
     const handler = written.find(({ name }) => name === rpc.service)?.methods[rpc.method];
-    methods[rpc.method] = gate.guard(rpc, handler ?? unimplemented(rpc));
+    methods[rpc.method] = interceptor.guard(rpc, handler ?? unimplemented(rpc));
   }
   return [...services].map(([name, methods]) => ({ name, methods }));
 }

@@ -1,6 +1,6 @@
-// Which writes must not share an entry of the log. The cas of a value is the revision of the entry
-// that wrote it, so all values that one entry gives to a key have the same. Where clients are told
-// the cas of a key, or compare it, another value of the key needs another entry.
+// Keeps writes apart that must not share an entry of the log. The cas of a value is the revision of
+// the entry that wrote it, so all values that one entry gives to a key have the same. Where clients
+// are told the cas of a key, or compare it, another value of the key needs another entry.
 
 import type { Separation } from "../../admission/index.ts";
 import { type MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";

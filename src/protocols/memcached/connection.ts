@@ -8,14 +8,12 @@ import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { QuorateError } from "../../base/index.ts";
 import {
-  type Admission,
   BufferedShare,
-  bulkBytesMin,
-  BulkWriter,
   type Holder,
   mediumRequestBytesMin,
   Output,
   PipelinedSocket,
+  RequestThrottle,
   type Sender,
   type WatchedSocket,
 } from "../../net/listener/index.ts";
@@ -24,24 +22,21 @@ import type { MemcachedCommand } from "../../wire/index.ts";
 import { type Answer, Refusal } from "./commands/result.ts";
 import { BinaryParser } from "./protocol/binary-parser.ts";
 import { Input } from "./protocol/input.ts";
-import { answerOnly, type Parser, type Request, Turn } from "./protocol/request.ts";
+import { answerOnly, type Parser, type Request, Action } from "./protocol/request.ts";
 import { TextParser } from "./protocol/text-parser.ts";
 import { refusalOf } from "./refusals.ts";
-import type { MemcachedMember } from "./session/member.ts";
+import type { MemcachedServices } from "./session/services.ts";
 import { Session } from "./session/session.ts";
 
 /** Executed together at most. */
 const batchCommandsMax = 256;
-/** Others have their turn after so long, milliseconds. */
-const turnMsMax = 10;
+/** The connection yields to others after so long. */
+const sliceMsMax = 10;
 /** Answers are given to the socket when there are so many, and when all are ready. */
 const writtenBytesMax = 64 * 1024;
 
-/** A request that waits for the limit on the rate asks again after this. */
-const ratePauseMs = 100;
-const ratePause = new Turn(
-  ({ member }) => new Promise((resolve) => member.clock.after(ratePauseMs, () => resolve())),
-);
+const rateRetry = new Action(({ client }) => client.rateRetry());
+const tooManyRequests = refusalOf(new QuorateError("tooManyRequests"));
 
 /** First byte of every binary request. */
 export const binaryMagic = 0x80;
@@ -53,7 +48,7 @@ export class Connection implements Holder, Sender {
   readonly #socket: Socket;
   readonly #watched: WatchedSocket;
   readonly #pipeline: PipelinedSocket;
-  readonly #member: MemcachedMember;
+  readonly #member: MemcachedServices;
   readonly #input = new Input();
   readonly #output = new Output();
   readonly #session: Session;
@@ -61,34 +56,33 @@ export class Connection implements Holder, Sender {
   #nowMs = 0;
   #parser: Parser | undefined;
   /** What follows the requests that are executed together. */
-  #next: Turn | undefined;
+  #next: Action | undefined;
   /** Of the last request. */
   #rest: Request["rest"];
   /** Waits for the limit on the rate, since a refusal would lose it unnoticed. */
   #delayed: Request | undefined;
-  /** Of the long value that is being read or executed. */
-  #admission: Admission | undefined;
-  /** A request was executed since that was asked for, so the value is done with. */
-  #isAdmissionUsed = false;
-  #writer: BulkWriter | undefined;
+  readonly #throttle: RequestThrottle;
+  /** A request was executed since memory was reserved for a long value, so that is done with. */
+  #isReservationUsed = false;
   #isWaiting = false;
   /** The client has closed its side. */
   #hasLeft = false;
   #isEnding = false;
-  /** Answers wait for the end of this turn. */
-  #isLeaving = false;
+  /** Answers wait for the end of this tick. */
+  #isFlushDue = false;
 
-  constructor(socket: Socket, member: MemcachedMember, watched: WatchedSocket) {
+  constructor(socket: Socket, member: MemcachedServices, watched: WatchedSocket) {
     this.#socket = socket;
     this.#watched = watched;
-    this.#pipeline = new PipelinedSocket(socket, watched, member.input, this.#onRoom);
+    this.#pipeline = new PipelinedSocket(socket, watched, member.flowControl.input, this.#resume);
+    this.#throttle = new RequestThrottle(member.flowControl, this.#resume);
     this.#member = member;
     this.share = new BufferedShare(watched.share.total);
     this.#session = new Session(member, socket, () => this.end());
-    member.sessions.add(this.#session);
+    member.connectionCount++;
     member.statistics.counts.total_connections++;
     this.share.total.join(this);
-    member.input.onChunk(socket, (chunk) => this.#read(chunk));
+    member.flowControl.input.onChunk(socket, (chunk) => this.#read(chunk));
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => {
@@ -110,7 +104,7 @@ export class Connection implements Holder, Sender {
     this.#socket.destroy();
   }
 
-  readonly #onRoom = (): void => {
+  readonly #resume = (): void => {
     this.#nowMs = performance.now();
     this.paceMs = this.#nowMs;
     this.#work();
@@ -123,7 +117,7 @@ export class Connection implements Holder, Sender {
     this.#member.statistics.counts.bytes_read += chunk.length;
     this.#nowMs = performance.now();
     this.paceMs = this.#nowMs;
-    this.#input.feed(chunk, this.#isHeldBack);
+    this.#input.feed(chunk, this.#throttle.isQueued);
     this.#watched.heard();
     this.#work();
   }
@@ -139,7 +133,7 @@ export class Connection implements Holder, Sender {
 
   /** Executes what has come, until an answer must be waited for, or the client must read. */
   #work(): void {
-    const untilMs = this.#nowMs + turnMsMax;
+    const untilMs = this.#nowMs + sliceMsMax;
     const pipeline = this.#pipeline;
     let needsInput = false;
     while (!this.#isWaiting && !this.#isEnding && pipeline.mayExecute(this.#input.sizeBytes)) {
@@ -148,19 +142,19 @@ export class Connection implements Holder, Sender {
         this.#isEnding = this.#hasLeft;
         break;
       }
-      this.#isAdmissionUsed = true;
+      this.#isReservationUsed = true;
       if (!this.#isWaiting && this.#nowMs > untilMs) {
         this.#isWaiting = true;
-        this.#member.input.giveWay(this.#goOn);
+        this.#member.flowControl.input.giveWay(this.#continueWork);
       }
       if (this.#output.sizeBytes > writtenBytesMax) {
         this.flush();
       }
     }
     if (!this.#isWaiting) {
-      if (this.#output.sizeBytes > 0 && !this.#isLeaving) {
-        this.#isLeaving = true;
-        this.#member.coalescer.add(this);
+      if (this.#output.sizeBytes > 0 && !this.#isFlushDue) {
+        this.#isFlushDue = true;
+        this.#member.flowControl.coalescer.add(this);
       }
       this.#finish();
     }
@@ -168,33 +162,21 @@ export class Connection implements Holder, Sender {
     this.#count();
   }
 
-  /** The rest of a long value is read when it has its turn. */
+  /** The rest of a long value is read when there is memory for it. */
   #regulate(needsInput: boolean): void {
+    const throttle = this.#throttle;
     const { wantedBytes, sizeBytes } = this.#input;
     const isInUse = this.#isWaiting && this.#delayed === undefined;
-    if (this.#isEnding || (this.#isAdmissionUsed && !isInUse)) {
-      this.#endAdmission();
+    if (this.#isEnding || (this.#isReservationUsed && !isInUse)) {
+      throttle.release();
     }
     if (needsInput && !this.#isEnding && wantedBytes > mediumRequestBytesMin) {
-      this.#admission ??= this.#member.mediumRequests.ask(wantedBytes, this.#onRoom);
-      this.#isAdmissionUsed = false;
+      throttle.reserve("mediumRequests", wantedBytes);
+      this.#isReservationUsed = false;
     }
     const waitingBytes = needsInput ? 0 : sizeBytes;
-    const isThrottled = this.#writer?.isHeldBack === true && this.#admission === undefined;
-    this.#pipeline.regulate(
-      this.#isHeldBack || isThrottled ? Number.POSITIVE_INFINITY : waitingBytes,
-    );
-  }
-
-  get #isHeldBack(): boolean {
-    return this.#admission?.isGranted === false;
-  }
-
-  #endAdmission(): void {
-    if (this.#admission !== undefined) {
-      this.#member.mediumRequests.release(this.#admission);
-      this.#admission = undefined;
-    }
+    const isPaused = throttle.isQueued || throttle.isThrottled;
+    this.#pipeline.regulate(isPaused ? Number.POSITIVE_INFINITY : waitingBytes);
   }
 
   /** Closes the connection when it shall end and nothing is under way. */
@@ -214,7 +196,7 @@ export class Connection implements Holder, Sender {
       if (next === undefined) {
         break;
       }
-      if (next instanceof Turn) {
+      if (next instanceof Action) {
         this.#next = next;
       } else {
         requests.push(next);
@@ -229,19 +211,19 @@ export class Connection implements Holder, Sender {
       this.#execute(requests, commands);
       return true;
     }
-    const turn = this.#next;
+    const action = this.#next;
     this.#next = undefined;
-    if (turn !== undefined) {
-      const done = turn.run(this.#session, this.#output);
-      // It may end without a turn of the event loop, as may those that follow.
+    if (action !== undefined) {
+      const done = action.run(this.#session, this.#output);
+      // It may end without a tick of the event loop, as may those that follow.
       this.#settle(done && done.then((following) => setImmediate(following)), (following) => {
         this.#next = following ?? undefined;
       });
     }
-    return turn !== undefined;
+    return action !== undefined;
   }
 
-  #parse(): Request | Turn | undefined {
+  #parse(): Request | Action | undefined {
     const rest = this.#rest?.();
     this.#rest = undefined;
     if (rest !== undefined) {
@@ -257,21 +239,19 @@ export class Connection implements Holder, Sender {
     }
     const next = this.#delayed ?? this.#parser.next(this.#session);
     this.#delayed = undefined;
-    if (next === undefined || next instanceof Turn) {
+    if (next === undefined || next instanceof Action) {
       return next;
     }
-    try {
-      this.#session.checkRate();
+    if (this.#session.client.takeRequest()) {
       return next;
-    } catch (error) {
-      if (next.isSilent === true) {
-        this.#delayed = next;
-        return ratePause;
-      }
-      const refusals = next.commands.map(() => refusalOf(error));
-      const { accessTimes } = this.#member;
-      return answerOnly((output) => next.answer(output, refusals, 0, accessTimes));
     }
+    if (next.isSilent === true) {
+      this.#delayed = next;
+      return rateRetry;
+    }
+    const refusals = next.commands.map(() => tooManyRequests);
+    const { accessTimes } = this.#member;
+    return answerOnly((output) => next.answer(output, refusals, 0, accessTimes));
   }
 
   #execute(requests: readonly Request[], commands: readonly MemcachedCommand[]): void {
@@ -280,7 +260,8 @@ export class Connection implements Holder, Sender {
     commands.forEach((command) => metrics.started(command));
     const running = this.#run(commands);
     if (running instanceof Promise) {
-      this.#countWrites(commands, running);
+      const sizeBytes = commands.reduce((sum, { value }) => sum + value.length, 0);
+      this.#throttle.countWrites(sizeBytes, running);
     }
     this.#settle(running, (answers) => {
       this.#nowMs = performance.now();
@@ -288,7 +269,7 @@ export class Connection implements Holder, Sender {
       commands.forEach((command, at) => {
         metrics.ended(command, answers[at] as Answer, elapsedMs);
       });
-      if (showsOutage(this.#member.requests.handle, elapsedMs)) {
+      if (showsOutage(this.#member.admission.handle, elapsedMs)) {
         // Clients look for another server when their connection closes. What they have sent since
         // is dropped: executed after the outage, it would overwrite what they write there.
         this.#isEnding ||= answers.some((answer) => answer instanceof Refusal);
@@ -314,20 +295,12 @@ export class Connection implements Holder, Sender {
     });
   }
 
-  #countWrites(commands: readonly MemcachedCommand[], answered: Promise<unknown>): void {
-    const sizeBytes = commands.reduce((sum, { value }) => sum + value.length, 0);
-    if (sizeBytes >= bulkBytesMin) {
-      this.#writer ??= new BulkWriter(this.#onRoom);
-      this.#member.writeBacklog.add(this.#writer, sizeBytes, answered);
-    }
-  }
-
   #run(commands: readonly MemcachedCommand[]): readonly Answer[] | Promise<readonly Answer[]> {
     if (commands.length === 0) {
       return [];
     }
     try {
-      return this.#member.data.run(this.#session.caller, commands);
+      return this.#member.executor.run(this.#session.client.caller, commands);
     } catch (error) {
       if (!(error instanceof QuorateError)) {
         throw error;
@@ -344,7 +317,7 @@ export class Connection implements Holder, Sender {
       return;
     }
     this.#isWaiting = true;
-    value.then(onValue).then(this.#goOn, (error: unknown) => {
+    value.then(onValue).then(this.#continueWork, (error: unknown) => {
       this.#socket.destroy();
       queueMicrotask(() => {
         throw error;
@@ -352,14 +325,14 @@ export class Connection implements Holder, Sender {
     });
   }
 
-  readonly #goOn = (): void => {
+  readonly #continueWork = (): void => {
     this.#isWaiting = false;
     this.#nowMs = performance.now();
     this.#work();
   };
 
   flush(): void {
-    this.#isLeaving = false;
+    this.#isFlushDue = false;
     if (this.#output.sizeBytes > 0) {
       this.#member.statistics.counts.bytes_written += this.#output.sizeBytes;
       this.#pipeline.flush(this.#output);
@@ -368,8 +341,9 @@ export class Connection implements Holder, Sender {
 
   #closed(): void {
     this.#isEnding = true;
-    this.#endAdmission();
+    this.#throttle.release();
     this.share.total.leave(this);
-    this.#member.sessions.delete(this.#session);
+    this.#session.isClosed = true;
+    this.#member.connectionCount--;
   }
 }

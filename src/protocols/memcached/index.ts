@@ -1,4 +1,4 @@
-// memcached: the front door for Memcached clients.
+// memcached: the front end for Memcached clients.
 //
 // It speaks the text protocol with its meta commands, and the binary protocol.
 //
@@ -9,18 +9,20 @@
 //
 // The rest is what stands between a socket and the data:
 //
-//   door.ts           takes connections over from the client port
-//   connection.ts     the loop of one connection: requests in, answers out, in their order
-//   protocol/         bytes to requests, and how each of them is answered
-//   session/          what a connection remembers, logging in, and statistics
-//   data-access.ts    what connections need of the member behind them; member-data.ts gives it
+//   front-end.ts        takes connections over from the client port
+//   connection.ts       the loop of one connection: requests in, answers out, in their order
+//   protocol/           parses requests, and encodes the answer to each
+//   session/            the state of a connection, logging in, and statistics
+//   executor.ts         admits commands, and reads or proposes them
+//   admission-rules.ts  what the admission layer needs to know of a command
+//   refusals.ts         Memcached's words for errors
 //
-// The `cas` of a key is the revision at which its value was written, plus an offset after a restore.
+// The `cas` of a key is the revision at which its value was written, plus an offset after a
+// restore.
 //
 // Limits: statistics are about one member, not about the cluster.
 
 export { memcachedTransaction } from "./commands/transaction.ts";
-export type { DataAccess } from "./data-access.ts";
-export { MemcachedDoor } from "./door.ts";
-export { MemberData as MemcachedData } from "./member-data.ts";
-export type { MemcachedMemberParts } from "./session/member.ts";
+export { MemcachedFrontEnd } from "./front-end.ts";
+export { MemcachedExecutor } from "./executor.ts";
+export type { MemcachedParts } from "./session/services.ts";

@@ -1,6 +1,7 @@
-// What Memcached clients are told when the member refuses or fails.
+// Memcached's words for what the member refuses or fails to do.
 
-import { type ErrorCode, InternalError, QuorateError, StorageError } from "../../base/index.ts";
+import { type ErrorWords, translateError } from "../../admission/index.ts";
+import { type ErrorCode, QuorateError } from "../../base/index.ts";
 import { noRoomForReply } from "../../net/listener/index.ts";
 import { Refusal } from "./commands/result.ts";
 
@@ -20,13 +21,14 @@ export const statuses = {
   temporaryFailure: 0x86,
 } as const;
 
-const notLoggedIn = new Refusal("CLIENT_ERROR unauthenticated", statuses.authenticationFailed);
-
 export const outOfMemory: Refusal = new Refusal(
   "SERVER_ERROR out of memory storing object",
   statuses.outOfMemory,
 );
-export const noRoom: Refusal = new Refusal(`SERVER_ERROR ${noRoomForReply}`, statuses.outOfMemory);
+export const noMemoryForReply: Refusal = new Refusal(
+  `SERVER_ERROR ${noRoomForReply}`,
+  statuses.outOfMemory,
+);
 export const notPermitted: Refusal = new Refusal(
   "CLIENT_ERROR permission denied",
   statuses.authenticationFailed,
@@ -40,13 +42,11 @@ export const tooLarge: Refusal = new Refusal(
   statuses.tooLarge,
 );
 
-const refusals: Partial<Record<ErrorCode, Refusal>> = {
-  noSpace: outOfMemory,
-  permissionDenied: notPermitted,
-  invalidAuthToken: notLoggedIn,
-  authOldRevision: notLoggedIn,
-  userEmpty: notLoggedIn,
-  requestTooLarge: tooLarge,
+const words: ErrorWords<Refusal> = {
+  unauthenticated: new Refusal("CLIENT_ERROR unauthenticated", statuses.authenticationFailed),
+  byCode: { noSpace: outOfMemory, permissionDenied: notPermitted, requestTooLarge: tooLarge },
+  other: (text) => new Refusal(`SERVER_ERROR ${text}`, statuses.temporaryFailure),
+  internal: internalError,
 };
 
 const wrongLogin = new Refusal(
@@ -67,27 +67,7 @@ export function refusalOfLogin(error: unknown): Refusal {
     : refusalOf(error);
 }
 
-export function refusalOfCode(code: ErrorCode): Refusal {
-  return refusals[code] ?? refusalOf(new QuorateError(code));
-}
-
-/**
- * The answer for anything that the member threw or rejected with. What is no answer (a breached
- * assertion, a TypeError) is thrown again from a microtask, so that it is never hidden.
- */
+/** The answer for anything that the member threw or rejected with. */
 export function refusalOf(error: unknown): Refusal {
-  if (error instanceof QuorateError) {
-    const text = error.message.replace(/^\w+: /, "");
-    return refusals[error.code] ?? new Refusal(`SERVER_ERROR ${text}`, statuses.temporaryFailure);
-  }
-  if (error instanceof StorageError) {
-    // The member ends by itself.
-    return refusalOf(new QuorateError("stopped"));
-  }
-  if (!(error instanceof InternalError)) {
-    queueMicrotask(() => {
-      throw error;
-    });
-  }
-  return internalError;
+  return translateError(error, words);
 }

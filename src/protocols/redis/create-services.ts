@@ -1,9 +1,9 @@
 // Builds the parts that the Redis clients of a member share, and connects them.
 
 import { randomBytes } from "node:crypto";
-import { RenewedWrites, type Requests } from "../../admission/index.ts";
+import { ReauthorizedWrites, type Admission } from "../../admission/index.ts";
 import type { Clock, MetricsRegistry } from "../../base/index.ts";
-import type { ConnectionBound } from "../../net/listener/index.ts";
+import { budgets, type ConnectionBound } from "../../net/listener/index.ts";
 import { AclLog } from "./acl/acl-log.ts";
 import { DenialRecorder } from "./admin/acl/denials.ts";
 import type { Listener } from "./admin/cluster/client-routes.ts";
@@ -34,7 +34,7 @@ import { Tracking } from "./tracking/tracking.ts";
 
 export interface RedisOptions {
   readonly executor: Executor;
-  readonly admission: Requests;
+  readonly admission: Admission;
   readonly clock: Clock;
   readonly registry: MetricsRegistry;
   readonly connections: ConnectionBound;
@@ -76,7 +76,7 @@ export function createServices(options: RedisOptions): Context {
     clock,
     node,
     admission,
-    renewedWrites: new RenewedWrites(node),
+    reauthorizedWrites: new ReauthorizedWrites(node),
     executor,
     commands,
     outage,
@@ -126,7 +126,8 @@ function createClientState(
   { admission, clock, executor }: RedisOptions,
   settings: Settings,
 ): Pick<Services, "blocked" | "clients" | "exports" | "monitors" | "subscriptions" | "tracking"> {
-  const { handle: node, state } = admission;
+  const { handle: node } = admission;
+  const { state } = admission.memory;
   const { changes, pause } = executor;
   const subscriptions = new Subscriptions(changes, node, state, settings, clock);
   executor.scriptQueries.subscribers = subscriptions;
@@ -134,7 +135,7 @@ function createClientState(
   const parts = {
     subscriptions,
     // Outside the budget, since the tracking table evicts keys instead of refusing them.
-    tracking: new Tracking(changes, node, clock, state.bytesMax / 8),
+    tracking: new Tracking(changes, node, clock, state.bytesMax * budgets.trackedKeys.shareOfState),
     blocked: new BlockedClients(executor, clock),
     exports: new Exports(node.dataReads, clock),
     monitors: new Monitors(clock, specs),

@@ -1,24 +1,26 @@
-// What Redis clients are told when the member refuses or fails.
+// Redis' words for what the member refuses or fails to do.
 
-import { type ErrorCode, InternalError, QuorateError, StorageError } from "../../base/index.ts";
+import { type ErrorWords, translateError } from "../../admission/index.ts";
 import { AbortingError } from "./commands/limits.ts";
 import { ErrorReply, type Reply } from "./resp/reply.ts";
 
 export const notLoggedIn = "NOAUTH Authentication required.";
 export const wrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
 
-/** Clients act on the first word. All other codes are told in our words. */
-const texts: Partial<Record<ErrorCode, string>> = {
-  noSpace: "OOM command not allowed when used memory > 'maxmemory'.",
-  permissionDenied: "NOPERM No permissions to access a key",
-  invalidAuthToken: notLoggedIn,
-  authOldRevision: notLoggedIn,
-  userEmpty: notLoggedIn,
-  authFailed: wrongPassword,
-  noPasswordUser: wrongPassword,
-  requestTooLarge: "ERR request is too large: see --max-request-bytes of the server",
-  noLeader: "CLUSTERDOWN The cluster has no leader",
-  corrupt: "MISCONF Members of the cluster have different data, so writes are refused",
+/** Clients act on the first word. */
+const words: ErrorWords<string> = {
+  unauthenticated: notLoggedIn,
+  byCode: {
+    noSpace: "OOM command not allowed when used memory > 'maxmemory'.",
+    permissionDenied: "NOPERM No permissions to access a key",
+    authFailed: wrongPassword,
+    noPasswordUser: wrongPassword,
+    requestTooLarge: "ERR request is too large: see --max-request-bytes of the server",
+    noLeader: "CLUSTERDOWN The cluster has no leader",
+    corrupt: "MISCONF Members of the cluster have different data, so writes are refused",
+  },
+  other: (text) => `ERR ${text}`,
+  internal: "ERR internal error",
 };
 
 export class AbortedTransaction extends ErrorReply {}
@@ -35,26 +37,7 @@ export function abortOf(replies: readonly Reply[]): ErrorReply | undefined {
   return error && abortedBy(error);
 }
 
-/**
- * The answer for anything that a command threw or rejected with. An error that is no answer (a
- * breached assertion, a TypeError) is thrown again from a microtask, so that it is never hidden.
- */
+/** The reply for anything that a command threw or rejected with. */
 export function errorReplyOf(error: unknown): ErrorReply {
-  if (error instanceof ErrorReply) {
-    return error;
-  }
-  if (error instanceof QuorateError) {
-    const text = error.message.replace(/^\w+: /, "");
-    return new ErrorReply(texts[error.code] ?? `ERR ${text}`);
-  }
-  if (error instanceof StorageError) {
-    // The member ends by itself.
-    return errorReplyOf(new QuorateError("stopped"));
-  }
-  if (!(error instanceof InternalError)) {
-    queueMicrotask(() => {
-      throw error;
-    });
-  }
-  return new ErrorReply("ERR internal error");
+  return error instanceof ErrorReply ? error : new ErrorReply(translateError(error, words));
 }

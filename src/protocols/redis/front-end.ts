@@ -3,7 +3,7 @@
 // address of its own it takes everything.
 
 import type { Socket } from "node:net";
-import type { FrontEnd, UnreadWatch } from "../../net/listener/index.ts";
+import type { FrontEnd, PipelineFlowControl, UnreadWatch } from "../../net/listener/index.ts";
 import { clientQuestions } from "./admin/clients/other-clients.ts";
 import { answererOf } from "./admin/clients/other-members.ts";
 import { pauseQuestion } from "./admin/clients/pause-commands.ts";
@@ -13,7 +13,6 @@ import { idleQuestion } from "./admin/key-use.ts";
 import type { Services } from "./admin/services.ts";
 import { latin1 } from "./commands/arguments/arguments.ts";
 import { Connection } from "./connection/connection.ts";
-import { PipelineFlowControl } from "./connection/flow-control.ts";
 import { createServices, type RedisOptions } from "./create-services.ts";
 
 const star = 0x2a;
@@ -48,7 +47,7 @@ export class RedisDoor implements FrontEnd {
   constructor(options: RedisOptions) {
     const services = createServices(options);
     this.#services = services;
-    this.#flow = new PipelineFlowControl(options.clock, options.registry);
+    this.#flow = options.admission.memory.flowControlFor("Redis");
     const questions = [...clientQuestions, idleQuestion, listenersQuestion, pauseQuestion];
     services.node.peers.answerer = answererOf<Services>(services, questions);
   }

@@ -60,24 +60,24 @@ export interface HttpOptions {
   readonly access?: AccessLists | undefined;
 }
 
-/** One way in: the same paths over HTTP/2 and HTTP/1.1. */
-export interface HttpEntrance {
+/** The same paths over HTTP/2 and HTTP/1.1. */
+export interface HttpEndpoint {
   /** For GrpcServerOptions.onHttpRequest: what comes over HTTP/2 without being gRPC. */
   readonly handle: (request: HttpRequest) => Promise<HttpAnswer>;
   /** For an Http1Door: what comes over HTTP/1.1. */
   readonly server: Server;
 }
 
-export interface HttpDoor extends HttpEntrance {
+export interface HttpFrontEnd extends HttpEndpoint {
   /** Health and metrics alone, for addresses of their own. */
-  readonly monitoring: HttpEntrance;
+  readonly monitoring: HttpEndpoint;
   /** Stops what it samples; connections are the client port's to close. */
   close(): void;
 }
 
 const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-/** Rendering takes milliseconds, so the requests of one turn share it. */
+/** Rendering takes milliseconds, so the requests of one tick share it. */
 function metricsHandler(metrics: PrometheusRegistry): HttpHandler {
   let next: Promise<HttpReply> | undefined;
   const render = async (): Promise<HttpReply> => {
@@ -87,7 +87,7 @@ function metricsHandler(metrics: PrometheusRegistry): HttpHandler {
   return () => (next ??= setImmediate().then(render));
 }
 
-export function createHttpDoor(options: HttpOptions): HttpDoor {
+export function createHttpFrontEnd(options: HttpOptions): HttpFrontEnd {
   registerVersions(options.metrics, options.versions);
   const monitoring = new Map<string, HttpHandler>([
     ...new HealthChecks(options.handle, options.metrics, options.logger).routes(),
@@ -115,7 +115,7 @@ export function createHttpDoor(options: HttpOptions): HttpDoor {
 function entrance(
   handlers: HttpHandlers,
   { bodyBytesMax, logger, buffered = new BufferedTotal(), requestWaits, limits }: HttpOptions,
-): HttpEntrance {
+): HttpEndpoint {
   return {
     handle: async (request) => {
       try {

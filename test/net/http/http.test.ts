@@ -2,19 +2,19 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { noMember, QuorateError, silentLogger } from "../../../src/base/index.ts";
 import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
-import { createHttpDoor, type HttpDoor } from "../../../src/server/http/routes.ts";
+import { createHttpFrontEnd, type HttpFrontEnd } from "../../../src/server/http/routes.ts";
 import { FakeNode, memberId } from "../../protocols/etcd/fake-node.ts";
 
 let node: FakeNode;
 let metrics: PrometheusRegistry;
-let door: HttpDoor;
+let door: HttpFrontEnd;
 let port: Server;
 let base: string;
 
 beforeEach(async () => {
   node = new FakeNode();
   metrics = new PrometheusRegistry();
-  door = createHttpDoor({
+  door = createHttpFrontEnd({
     handle: node,
     metrics,
     logger: silentLogger,

@@ -3,13 +3,13 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type GrpcStatus, QuorateError, silentLogger, utf8 } from "../../../src/base/index.ts";
-import { createHttpDoor, type HttpDoor } from "../../../src/server/http/routes.ts";
+import { createHttpFrontEnd, type HttpFrontEnd } from "../../../src/server/http/routes.ts";
 import { makeWorld, type World } from "../../protocols/etcd/harness.ts";
 import { type Harness, startServer, until } from "../http2/harness.ts";
 import { replyMemory } from "../../protocols/etcd/gateway/gateway-support.ts";
 
 let world: World;
-let door: HttpDoor;
+let door: HttpFrontEnd;
 let server: Harness;
 let session: ClientHttp2Session;
 let ended: [string, GrpcStatus][];
@@ -17,7 +17,7 @@ let ended: [string, GrpcStatus][];
 beforeEach(async () => {
   world = makeWorld();
   ended = [];
-  door = createHttpDoor({
+  door = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,

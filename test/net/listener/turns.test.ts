@@ -6,7 +6,7 @@ import { connect } from "node:http2";
 import { afterEach, expect, it, vi } from "vitest";
 import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
 import { HttpConnections } from "../../../src/net/http/connections.ts";
-import { MemberData } from "../../../src/protocols/memcached/member-data.ts";
+import { MemcachedExecutor } from "../../../src/protocols/memcached/executor.ts";
 import { startNode } from "../../../src/server/start-node.ts";
 import { Peer } from "../../protocols/memcached/compare/peers.ts";
 
@@ -128,7 +128,7 @@ it("for connections that wait to be accepted", async () => {
 it("in a long line of keys to get", async () => {
   await using node = await startNode({ memory: true });
   const peer = await Peer.connect(Number(new URL(node.clientUrl).port));
-  const run = vi.spyOn(MemberData.prototype, "run");
+  const run = vi.spyOn(MemcachedExecutor.prototype, "run");
   await peer.ask(`get${" k".repeat(50_000)}\r\n`, "END\r\n");
   const counts = run.mock.calls.map(([, commands]) => commands.length);
   expect([Math.max(...counts), counts.reduce((sum, count) => sum + count)]).toEqual([

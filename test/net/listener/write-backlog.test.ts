@@ -1,22 +1,27 @@
 import { connect, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { BulkWriter, WriteBacklog } from "../../../src/net/listener/index.ts";
-import { GatheredWrites } from "../../../src/admission/index.ts";
+import { PipelineFlowControl, RequestThrottle } from "../../../src/net/listener/index.ts";
+import { WriteBatcher } from "../../../src/admission/index.ts";
 import { startNode } from "../../../src/server/start-node.ts";
+import { ManualClock } from "../../protocols/etcd/harness.ts";
 
 function makeWorld() {
   const due: (() => void)[] = [];
-  const clock = { nowMs: 0, monotonicMs: () => clock.nowMs, soon: due.push.bind(due) };
-  const backlog = new WriteBacklog(clock);
+  const clock = new ManualClock();
+  const flow = new PipelineFlowControl({
+    after: (delayMs, callback) => clock.after(delayMs, callback),
+    soon: (callback) => void due.push(callback),
+  });
+  const backlog = flow.writeBacklog;
   const woken: string[] = [];
   const write = (name: string, mebibytes: number) => {
-    const writer = new BulkWriter(() => woken.push(name));
+    const writer = new RequestThrottle(flow, () => woken.push(name));
     let settle = (_isDone: boolean): void => undefined;
     const answered = new Promise<void>((resolve, reject) => {
       settle = (isDone) => (isDone ? resolve() : reject(new Error("timed out")));
     });
-    backlog.add(writer, mebibytes * 2 ** 20, answered);
+    writer.countWrites(mebibytes * 2 ** 20, answered);
     return { writer, end: (isDone = true) => setImmediate(settle(isDone)) };
   };
   const turn = (): void => due.splice(0).forEach((callback) => callback());
@@ -25,9 +30,9 @@ function makeWorld() {
 
 it("holds nobody back while there is room", async () => {
   const { writer, end } = makeWorld().write("a", 7);
-  expect(writer.isHeldBack).toBe(false);
+  expect(writer.isThrottled).toBe(false);
   await end();
-  expect(writer.isHeldBack).toBe(false);
+  expect(writer.isThrottled).toBe(false);
 });
 
 it("gives turns in order, and goes on when a client sends nothing or a write fails", async () => {
@@ -43,25 +48,26 @@ it("gives turns in order, and goes on when a client sends nothing or a write fai
   expect(woken).toEqual(["a", "b"]);
   [1, 2, 3].forEach(turn);
   expect(woken).toEqual(["a", "b", "c", "slow"]);
-  expect([backlog.isFull, slow.writer.isHeldBack]).toEqual([false, false]);
+  expect([backlog.admits(), slow.writer.isThrottled]).toEqual([true, false]);
 });
 
 it("does not let new connections keep a client waiting", async () => {
   const { clock, woken, write, turn } = makeWorld();
   write("slow", 8);
   await write("a", 1).end();
-  clock.nowMs = 5_000;
+  clock.advance(1);
   await write("new", 1).end();
+  clock.advance(4_999);
   turn();
   expect(woken).toEqual(["a"]);
 });
 
 /** Each write waits until its function in the list is called. */
 function holdWrites(): (() => void)[] {
-  type Writes = GatheredWrites<unknown, unknown>;
-  const add: Writes["add"] = Reflect.get(GatheredWrites.prototype, "add");
+  type Writes = WriteBatcher<unknown, unknown>;
+  const add: Writes["add"] = Reflect.get(WriteBatcher.prototype, "add");
   const held: (() => void)[] = [];
-  const spy = vi.spyOn(GatheredWrites.prototype, "add");
+  const spy = vi.spyOn(WriteBatcher.prototype, "add");
   onTestFinished(() => spy.mockRestore());
   spy.mockImplementation(async function (this: Writes, ...call) {
     await new Promise<void>((resolve) => held.push(resolve));

@@ -18,7 +18,7 @@ import type {
   StreamCall,
   UnaryHandler,
 } from "../../../src/net/http2/index.ts";
-import { Requests, type RequestsOptions } from "../../../src/admission/index.ts";
+import { Admission, type AdmissionOptions } from "../../../src/admission/index.ts";
 import { FakeNode } from "./fake-node.ts";
 
 /** Time that passes when a test says so. */
@@ -61,7 +61,7 @@ export interface World {
   readonly node: FakeNode;
   readonly clock: ManualClock;
   readonly metrics: PrometheusRegistry;
-  readonly requests: Requests;
+  readonly admission: Admission;
   readonly api: Api;
   /** A unary call; resolves with the joined reply. */
   call(path: string, request: Uint8Array, metadata?: Record<string, string>): Promise<Uint8Array>;
@@ -69,16 +69,21 @@ export interface World {
 }
 
 export type WorldOptions = Partial<ApiOptions> &
-  Partial<Omit<RequestsOptions, "handle">> & { readonly handle?: FakeNode };
+  Partial<Omit<AdmissionOptions, "handle">> & { readonly handle?: FakeNode };
 
 export function makeWorld(options: WorldOptions = {}): World {
   const node = options.handle ?? new FakeNode();
   const clock = new ManualClock();
   const metrics = new PrometheusRegistry();
   const shared = { handle: node, clock, logger: silentLogger };
-  const requests = new Requests({ ...shared, requestBytesMax: 1024 * 1024, ...options });
+  const admission = new Admission({
+    registry: metrics,
+    ...shared,
+    requestBytesMax: 1024 * 1024,
+    ...options,
+  });
   const api = createApi({
-    requests,
+    admission,
     clock,
     rng: new SeededRng(7),
     logger: silentLogger,
@@ -93,7 +98,7 @@ export function makeWorld(options: WorldOptions = {}): World {
     node,
     clock,
     metrics,
-    requests,
+    admission,
     api,
     call: async (path, request, metadata = {}) => {
       const handler = handlerOf(api, path);

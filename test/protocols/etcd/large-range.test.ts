@@ -1,11 +1,11 @@
 // Ranges read in pieces against the same ranges evaluated in one go.
 
 import { describe, expect, it, vi } from "vitest";
-import { AnswerBudget, answerLimits } from "../../../src/protocols/etcd/range/answer-budget.ts";
+import { RangeBudget, rangeLimits } from "../../../src/protocols/etcd/range/range-budget.ts";
 import type { ApiContext } from "../../../src/protocols/etcd/call/context.ts";
 import {
   type LargeRange,
-  readOn,
+  continueRange,
   readSelected,
 } from "../../../src/protocols/etcd/range/large-range.ts";
 import { PairCursor } from "../../../src/protocols/etcd/range/pair-keys.ts";
@@ -63,12 +63,12 @@ function apiOver(cold: ColdStore, pieceBytes: number): ApiContext {
     _linearizable: boolean,
     work: (state: StateReader) => unknown,
   ): unknown => cold.attempt(() => work(state as unknown as StateReader));
-  const answers = new AnswerBudget(answerLimits);
-  const pieceTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const answers = new RangeBudget(rangeLimits);
+  const nextTimeSlice = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   return {
     handle: { read },
     answers,
-    pieceTurn,
+    nextTimeSlice,
     headerField: () => header,
   } as unknown as ApiContext;
 }
@@ -116,7 +116,7 @@ describe(`ranges read in pieces (SEED=${seed})`, () => {
     const reply = joined(await read(range));
     const isSame = Buffer.compare(reply, joined(rangeReply(header, whole))) === 0;
     expect(isSame, JSON.stringify(query)).toBe(true);
-    expect(api.answers.heldBytes).toBe(0);
+    expect(api.rangeBudget.heldBytes).toBe(0);
   }
 
   it("answer byte for byte as in one go, in key order", async () => {
@@ -126,7 +126,9 @@ describe(`ranges read in pieces (SEED=${seed})`, () => {
       const pieceBytes = 1 + rng.below(20_000);
       const query = { ...drawPlain(rng, cold.store.revision), countOnly: rng.below(4) === 0 };
       const first = cold.attempt(() => cold.store.range({ ...query, sizeBytesMax: pieceBytes }));
-      await expectSame(cold, apiOver(cold, pieceBytes), query, (range) => readOn(range, first));
+      await expectSame(cold, apiOver(cold, pieceBytes), query, (range) =>
+        continueRange(range, first),
+      );
     }
   });
 
@@ -146,7 +148,7 @@ describe(`ranges read in pieces (SEED=${seed})`, () => {
     }
     const api = apiOver(cold, 1_000_000);
     const held: number[] = [];
-    api.pieceTurn = async () => void held.push(api.answers.heldBytes);
+    api.nextTimeSlice = async () => void held.push(api.rangeBudget.heldBytes);
     await expectSame(
       cold,
       api,

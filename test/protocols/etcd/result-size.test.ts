@@ -2,7 +2,7 @@
 
 import { beforeAll, expect, it } from "vitest";
 import { emptyBytes, utf8 } from "../../../src/base/index.ts";
-import { parseSimpleToken } from "../../../src/admission/simple-token.ts";
+import { parseSimpleToken } from "../../../src/admission/auth/simple-token.ts";
 import {
   DeleteRangeRequest,
   DeleteRangeResponse,

@@ -76,7 +76,7 @@ it("refuses watches and streams beyond the memory for them, and serves others", 
   const other = open(world, "127.0.0.1:2");
   expect(create(other)).toMatchObject({ canceled: false });
   [stream, other, ...streams].forEach((each) => each.cancel());
-  expect(world.requests.state.bytes).toBe(0);
+  expect(world.admission.memory.state.bytes).toBe(0);
 });
 
 it("counts the requests of calls that wait", async () => {
@@ -87,7 +87,7 @@ it("counts the requests of calls that wait", async () => {
   const observing = world.stream("/v3electionpb.Election/Observe");
   observing.send(LeaderRequest.encode({ name }));
   expect(observing.ended).toMatchObject({ status: 8 });
-  expect(world.requests.state.bytes).toBe(0);
+  expect(world.admission.memory.state.bytes).toBe(0);
 });
 
 it("refuses a lease too many before it is proposed, until another has gone", async () => {

@@ -20,7 +20,10 @@ test.each([
 ])("%j gets the latest time that can be stored", (form) => {
   const input = new Input();
   input.feed(Buffer.from(Buffer.from(`${form.replace("TIME", "9223372036854775807")}\r\n`)));
-  const session = { isLoggedIn: true, member: { buffered: new BufferedTotal() } } as Session;
+  const session = {
+    client: { isLoggedIn: true },
+    member: { admission: { memory: { buffered: new BufferedTotal() } } },
+  } as Session;
   const [command] = (new TextParser(input).next(session) as Request).commands;
   expect(Math.max(command!.expirySeconds, command!.createdExpirySeconds)).toBe(9_007_199_254_740);
 });

@@ -3,7 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { QuorateError } from "../../../src/base/index.ts";
-import { Logins } from "../../../src/admission/logins.ts";
+import { Logins } from "../../../src/admission/auth/logins.ts";
 import { type EmbeddedNode, startNode } from "../../../src/server/start-node.ts";
 import { RawClient, talk } from "../redis/support/door-world.ts";
 import { run } from "../../support/programs.ts";

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { must, nobody, utf8 } from "../../../src/base/index.ts";
 import { Refusal } from "../../../src/protocols/memcached/commands/result.ts";
-import { MemberData } from "../../../src/protocols/memcached/member-data.ts";
+import { MemcachedExecutor } from "../../../src/protocols/memcached/executor.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../../src/wire/index.ts";
 import { RedisCluster } from "../redis/support/redis-cluster.ts";
 
@@ -19,7 +19,7 @@ test("a write waits for room though one that came with it can never fit", async 
   const maxBytes = 50_000;
   const filling = Array.from({ length: 500 }, (_, at) => set(`old${at}`, 1_000));
   const answers = await redis.on(leader, async () => {
-    const door = new MemberData(node, must(leader.process).clock);
+    const door = new MemcachedExecutor(node, must(leader.process).clock);
     await door.run(nobody, filling);
     await node.dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
     return door.run(nobody, [set("large", maxBytes), set("small", 100)]);

@@ -6,16 +6,16 @@ export const doorMutants: readonly Mutant[] = [
   {
     name: "calls-without-login",
     bug: "calls about leases, members and maintenance are served to nobody in particular",
-    file: "src/protocols/etcd/call/gate.ts",
+    file: "src/protocols/etcd/call/interceptor.ts",
     find: 'permit(access === "root" ? auth.checkRoot(caller) : auth.checkLogin(caller));',
     replace: 'permit(access === "root" ? undefined : undefined);',
   },
   {
     name: "served-before-joining",
     bug: "a new member judges callers by its empty state, in which there are no users",
-    file: "src/protocols/etcd/call/gate.ts",
-    find: "(!handle.hasJoined && !describesMember(rpc)) ||",
-    replace: "",
+    file: "src/admission/admission.ts",
+    find: "this.handle.hasJoined ? undefined : this.catchUp()",
+    replace: "undefined",
   },
   {
     name: "path-without-slash",

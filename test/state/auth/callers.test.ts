@@ -6,8 +6,8 @@ import type { CallContext } from "../../../src/net/http2/index.ts";
 import { rpcPath, rpcTable } from "../../../src/protocols/etcd/index.ts";
 import { clientOf } from "../../../src/protocols/etcd/call/context.ts";
 import { Callers, type Client } from "../../../src/admission/index.ts";
-import { GatedStream } from "../../../src/protocols/etcd/call/gated-stream.ts";
-import { parseSimpleToken } from "../../../src/admission/simple-token.ts";
+import { InterceptedStream } from "../../../src/protocols/etcd/call/intercepted-stream.ts";
+import { parseSimpleToken } from "../../../src/admission/auth/simple-token.ts";
 import {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
@@ -220,7 +220,7 @@ describe("a token that is not applied here yet", () => {
   it("passes a stream's calls on, and counts its messages", () => {
     const call = new FakeStream("/a/B", { token });
     const counters = { received: new Counter(), sent: new Counter() };
-    const stream = new GatedStream(call, counters);
+    const stream = new InterceptedStream(call, counters);
     expect([stream.path, stream.metadata("token"), stream.peer]).toEqual([
       "/a/B",
       token,

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { beforeEach, describe, expect, it } from "vitest";
 import { emptyBytes, utf8 } from "../../../src/base/index.ts";
 import type { CommandResult } from "../../../src/node/handle.ts";
-import { BcryptHasher, type PasswordHasher } from "../../../src/admission/password-hasher.ts";
+import { BcryptHasher, type PasswordHasher } from "../../../src/admission/auth/password-hasher.ts";
 import { AuthenticateRequest, AuthenticateResponse, TokenIssue } from "../../../src/wire/index.ts";
 import { makeWorld, type World } from "../../protocols/etcd/harness.ts";
 
@@ -163,7 +163,7 @@ describe("a login", () => {
 
 describe("a remembered password", () => {
   const outcome = (name: string, password: string, address = "a:1"): Promise<string> =>
-    world.requests.logins.logIn({ name, password, address, isWanted: () => true }).then(
+    world.admission.logins.logIn({ name, password, address, isWanted: () => true }).then(
       () => "ok",
       ({ code }: { readonly code: string }) => code,
     );
@@ -253,7 +253,7 @@ describe("many logins at once", () => {
     const compare = hasher.compare.bind(hasher);
     hasher.compare = (...given) => nextTurn().then(() => compare(...given));
     const logins = [false, true].map((isWanted) =>
-      world.requests.logins.logIn({
+      world.admission.logins.logIn({
         name: "user",
         password: "right",
         address: "a:1",
@@ -265,11 +265,11 @@ describe("many logins at once", () => {
 });
 
 it("warms bcrypt up where users log in, and only there", () => {
-  const { requests, node } = world;
-  requests.expectLogins();
+  const { admission, node } = world;
+  admission.expectLogins();
   expect(hasher.warmUps).toBe(1);
   node.auth.disable();
-  requests.expectLogins();
+  admission.expectLogins();
   expect(hasher.warmUps).toBe(1);
 });
 

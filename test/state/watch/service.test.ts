@@ -1,6 +1,7 @@
 // The Watch service on a real hub: what a client gets on the wire, message by message.
 
 import { describe, expect, it } from "vitest";
+import { budgets } from "../../../src/net/listener/index.ts";
 import { ApiContext } from "../../../src/protocols/etcd/call/context.ts";
 import { watchService } from "../../../src/protocols/etcd/watch/watch.ts";
 import { concatBytes, SeededRng, silentLogger, utf8 } from "../../../src/base/index.ts";
@@ -12,7 +13,7 @@ import { WatchHub } from "../../../src/state/watch/hub.ts";
 import type { CallerWatchSink, NodeHandle } from "../../../src/node/handle.ts";
 import { AccessChanges } from "../../../src/node/access/access-changes.ts";
 import { CallerWatches } from "../../../src/node/access/caller-watches.ts";
-import { Requests } from "../../../src/admission/index.ts";
+import { Admission } from "../../../src/admission/index.ts";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/wire/index.ts";
 import { bytesToText, FakeStore } from "./fake-store.ts";
 import type { Change } from "./fake-store.ts";
@@ -95,7 +96,7 @@ class FakeCall implements StreamCall {
   }
 }
 
-function setUp(buffered = { isAmple: true }) {
+function setUp(bufferedBytes = 0) {
   const store = new FakeStore();
   const hub = new WatchHub(store, { rng: new SeededRng(1), progressIntervalMs: 1000 });
   const standing = { term: 7 as Term };
@@ -114,7 +115,13 @@ function setUp(buffered = { isAmple: true }) {
   } as unknown as NodeHandle;
   const clock = { soon: (callback: () => void) => setImmediate(callback) } as unknown as Clock;
   const api = new ApiContext({
-    requests: new Requests({ handle, clock, logger: silentLogger, requestBytesMax }),
+    admission: new Admission({
+      registry: new MetricsRegistry(),
+      handle,
+      clock,
+      logger: silentLogger,
+      requestBytesMax,
+    }),
     clock,
     rng: new SeededRng(2),
     logger: silentLogger,
@@ -122,9 +129,9 @@ function setUp(buffered = { isAmple: true }) {
     etcdVersion: "3.6.0",
     storageVersion: "3.6.0",
     txnOpsMax: 128,
-    buffered,
     electionTimeoutMs: 1000,
   });
+  api.admission.memory.buffered.add(bufferedBytes);
   const service = watchService(api);
   const open = (): FakeCall => {
     const call = new FakeCall();
@@ -329,7 +336,7 @@ describe("watch service", () => {
   });
 
   it("holds back at once when much waits for all clients together", () => {
-    const { open, put, hub } = setUp({ isAmple: false });
+    const { open, put, hub } = setUp(budgets.buffered.bytesMax / 4);
     const call = open();
     call.create({ key: utf8("k") });
     call.taken();

@@ -108,6 +108,11 @@ export class ByteBudget {
     this.add(bytes);
   }
 
+  /** Gives back all that `owner` was charged. */
+  discharge(owner: BudgetOwner): void {
+    this.charge(owner, -this.bytesOf(owner));
+  }
+
   bytesOf(owner: BudgetOwner): number {
     return this.#owners.get(owner) ?? 0;
   }

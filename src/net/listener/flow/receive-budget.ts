@@ -70,7 +70,7 @@ export class ReceiveBudget {
 
   release(holder: object): void {
     this.#counted.delete(holder);
-    this.#budget.charge(holder, -this.#budget.bytesOf(holder));
+    this.#budget.discharge(holder);
   }
 
   /** To be called about once a second. */

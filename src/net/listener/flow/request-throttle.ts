@@ -7,6 +7,7 @@
 // if that was large and the member is behind, it is not read until the backlog has capacity.
 
 import type { Clock, WaitMeter } from "../../../base/index.ts";
+import { WriteCoalescer } from "../write-coalescer.ts";
 import { budgets } from "./budgets.ts";
 import { ByteBudget, type Reservation } from "./byte-budget.ts";
 import { InputQueue } from "./input-queue.ts";
@@ -22,6 +23,7 @@ const bulkBytesMin = 16 * 1024;
 export class PipelineFlowControl {
   readonly clock: Pick<Clock, "after" | "soon">;
   readonly input = new InputQueue();
+  readonly coalescer = new WriteCoalescer();
   readonly largeRequests: ByteBudget;
   readonly mediumRequests: ByteBudget;
   readonly writeBacklog: ByteBudget;

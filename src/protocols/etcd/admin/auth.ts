@@ -1,5 +1,6 @@
-// etcdserverpb.Auth. Changes are commands, whose rights are checked again when they are applied;
-// queries are linearizable reads. Passwords are hashed here, so no command ever contains one.
+// etcdserverpb.Auth. Changes are commands, whose permissions are checked again when they are
+// applied; queries are linearizable reads. Passwords are hashed here, so no command ever contains
+// one.
 
 import { emptyBytes, nobody, permit, QuorateError, utf8 } from "../../../base/index.ts";
 import type { CallContext, ReplyBytes, Service, UnaryHandler } from "../../../net/http2/index.ts";
@@ -95,7 +96,7 @@ async function authenticate(
   call: CallContext,
 ): Promise<ReplyBytes> {
   const { name, password } = AuthenticateRequest.decode(bytes);
-  const token = await api.requests.logins.issueToken({
+  const token = await api.admission.logins.issueToken({
     name,
     password,
     address: call.peer.address,
@@ -149,7 +150,7 @@ class Auth {
     if (utf8(password).length > passwordBytesMax) {
       throw new QuorateError("passwordTooLong");
     }
-    return utf8(await this.#api.requests.passwords.hash(password));
+    return utf8(await this.#api.admission.passwords.hash(password));
   }
 
   status(bytes: Uint8Array): ReplyBytes | Promise<ReplyBytes> {

@@ -41,10 +41,10 @@ import {
 } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { backupsMax, snapshot } from "./snapshot.ts";
-import { Turns } from "./turns.ts";
+import { CallLimiter } from "./call-limiter.ts";
 
 export function maintenanceService(api: ApiContext): Service {
-  const snapshotTurns = new Turns(backupsMax);
+  const snapshotLimiter = new CallLimiter(backupsMax);
   return {
     name: "etcdserverpb.Maintenance",
     methods: {
@@ -54,7 +54,7 @@ export function maintenanceService(api: ApiContext): Service {
       HashKV: { kind: "unary", handle: (bytes) => hashKv(api, bytes) },
       Defragment: { kind: "unary", handle: (bytes) => defragment(api, bytes) },
       Downgrade: { kind: "unary", handle: (bytes) => downgrade(api, bytes) },
-      Snapshot: { kind: "stream", handle: (call) => snapshot(api, snapshotTurns, call) },
+      Snapshot: { kind: "stream", handle: (call) => snapshot(api, snapshotLimiter, call) },
       MoveLeader: { kind: "unary", handle: (bytes) => moveLeader(api, bytes) },
     },
   };

@@ -11,10 +11,10 @@ import type { Backup } from "../../../node/handle.ts";
 import { SnapshotRequest, SnapshotResponse } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { toRpcError } from "../call/errors.ts";
-import { requiresLeader } from "../call/gate.ts";
+import { requiresLeader } from "../call/interceptor.ts";
 import { onRequest } from "../call/one-request.ts";
 import { cancelSignal } from "../recipes/recipes.ts";
-import type { Turns } from "./turns.ts";
+import type { CallLimiter } from "./call-limiter.ts";
 
 const blobBytes = 32 * 1024;
 /** Read from the file at a time. */
@@ -23,9 +23,9 @@ const readBytes = 16 * blobBytes;
 /** Backups being made or sent at a time; further ones wait. */
 export const backupsMax = 4;
 
-export function snapshot(api: ApiContext, turns: Turns, call: StreamCall): Promise<void> {
+export function snapshot(api: ApiContext, limiter: CallLimiter, call: StreamCall): Promise<void> {
   return onRequest(call, (bytes) =>
-    turns
+    limiter
       .run(call, () => send(api, call, bytes))
       .then(
         () => call.end(),

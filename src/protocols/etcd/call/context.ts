@@ -1,20 +1,19 @@
-// What every service of the API gets: the node, the clock, limits and the request layer.
+// What every service of the API gets: the node, the clock, limits and the admission layer.
 
 import { type Caller, type Clock, type Counter, nobody, TimeSlices } from "../../../base/index.ts";
 import type { Logger, MetricsRegistry, Rng } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import type { CallContext } from "../../../net/http2/index.ts";
-import type { Client, Requests } from "../../../admission/index.ts";
+import type { Admission, Client } from "../../../admission/index.ts";
 import { HeaderEncoder, type ResponseHeader } from "../../../wire/index.ts";
-import { AnswerBudget, answerLimits } from "../range/answer-budget.ts";
+import { RangeBudget, rangeLimits } from "../range/range-budget.ts";
 import type { WatchLimits } from "../watch/watch-table.ts";
 
-/** About what reading a piece of a range takes. */
-const pieceMs = 1;
+/** About what reading a chunk of a range takes. */
+const chunkMs = 1;
 
 export interface ApiOptions {
-  /** What all front doors of the member share. */
-  readonly requests: Requests;
+  readonly admission: Admission;
   readonly clock: Clock;
   /** For lease ids. */
   readonly rng: Rng;
@@ -28,8 +27,6 @@ export interface ApiOptions {
   readonly txnOpsMax: number;
   /** Streams that require a leader end when there was none for three of these. */
   readonly electionTimeoutMs: number;
-  /** Whether little waits for all clients together (flow/buffered-total.ts). */
-  readonly buffered?: { readonly isAmple: boolean } | undefined;
   /** Other bounds than the defaults. */
   readonly watchLimits?: WatchLimits | undefined;
   readonly leasesMax?: number | undefined;
@@ -53,26 +50,26 @@ export function clientOf(call: CallContext): Client {
 
 export class ApiContext {
   readonly handle: NodeHandle;
-  readonly requests: Requests;
+  readonly admission: Admission;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
   readonly options: ApiOptions;
   readonly header: HeaderEncoder;
-  readonly answers = new AnswerBudget(answerLimits);
+  readonly rangeBudget = new RangeBudget(rangeLimits);
   /** Streams that this member ended because of what they said or because it could not serve on. */
   readonly streamFailures: { readonly watch: Counter; readonly leaseKeepAlive: Counter };
-  readonly #pieces: TimeSlices;
+  readonly #slices: TimeSlices;
   readonly #clusterId: bigint;
   readonly #memberId: bigint;
 
   constructor(options: ApiOptions) {
-    const { requests } = options;
-    const status = requests.handle.status();
-    this.handle = requests.handle;
-    this.requests = requests;
+    const { admission } = options;
+    const status = admission.handle.status();
+    this.handle = admission.handle;
+    this.admission = admission;
     this.clock = options.clock;
-    this.#pieces = new TimeSlices(this.clock);
+    this.#slices = new TimeSlices(this.clock);
     this.rng = options.rng;
     this.logger = options.logger;
     this.options = options;
@@ -90,24 +87,26 @@ export class ApiContext {
     this.header = new HeaderEncoder(status.clusterId, status.memberId);
   }
 
-  /** Lets others have a turn in the middle of long work. */
-  turn(): Promise<void> {
+  /** Lets other work run in the middle of a long task. */
+  yieldToLoop(): Promise<void> {
     return new Promise((resolve) => this.clock.soon(resolve));
   }
 
-  /** The same for a piece of a long range. Of a thousand such ranges, a turn takes only some. */
-  pieceTurn(): Promise<void> {
-    return new Promise((resolve) => this.#pieces.enqueueAwaited(resolve, pieceMs));
+  /**
+   * The same for a chunk of a large range. Of a thousand such ranges, one tick serves only some.
+   */
+  nextTimeSlice(): Promise<void> {
+    return new Promise((resolve) => this.#slices.enqueueAwaited(resolve, chunkMs));
   }
 
   /** Who calls; `nobody` while authentication is off. Throws for a token that is not good. */
   callerOf(call: CallContext): Caller {
-    return this.handle.auth.enabled ? this.requests.callers.of(clientOf(call)) : nobody;
+    return this.handle.auth.enabled ? this.admission.callers.of(clientOf(call)) : nobody;
   }
 
   /** The same for each step of a call that may wait for longer than its token lives. */
-  lastingCallerOf(call: CallContext): () => Caller {
-    return this.requests.callers.lasting(clientOf(call));
+  streamCallerOf(call: CallContext): () => Caller {
+    return this.admission.callers.forStream(clientOf(call));
   }
 
   /** Field 1 of a response: the header of this member with `revision` and the current term. */

@@ -1,4 +1,5 @@
-// Streams of clients that want a member with a leader (metadata `hasleader: true`).
+// Ends the streams of clients that require a leader (metadata `hasleader: true`) when there is
+// none.
 //
 // While there is no leader, new calls are refused at once. Open streams are closed only after
 // three election timeouts without a leader, so that a normal election does not interrupt them.
@@ -8,14 +9,14 @@
 import { noMember, QuorateError, type Timer } from "../../../base/index.ts";
 import { RpcError } from "../../../net/http2/index.ts";
 import type { ApiContext } from "./context.ts";
-import type { GatedStream } from "./gated-stream.ts";
+import type { InterceptedStream } from "./intercepted-stream.ts";
 
 const roundsWithoutLeaderMax = 3;
 
 export class LeaderMonitor {
   readonly #api: ApiContext;
   /** With whether each needs the disk. */
-  readonly #streams = new Map<GatedStream, boolean>();
+  readonly #streams = new Map<InterceptedStream, boolean>();
   #roundsWithoutLeader = 0;
   #timer: Timer | undefined;
 
@@ -28,7 +29,7 @@ export class LeaderMonitor {
   }
 
   /** Ends the stream when the leader is gone for long, or when a disk that it needs hangs. */
-  watch(stream: GatedStream, needsDisk: boolean): void {
+  watch(stream: InterceptedStream, needsDisk: boolean): void {
     stream.onOver(() => {
       this.#streams.delete(stream);
       this.#stopWhenIdle();

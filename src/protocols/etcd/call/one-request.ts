@@ -1,5 +1,4 @@
-// Streaming replies to a single request. The first message of the client is the request; later
-// ones are ignored.
+// Reads the single request of a server-streaming call. Later messages of the client are ignored.
 
 import { grpcStatus } from "../../../base/index.ts";
 import { RpcError, type StreamCall } from "../../../net/http2/index.ts";

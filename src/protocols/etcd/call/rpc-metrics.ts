@@ -9,7 +9,7 @@ import {
   RequestMetrics,
 } from "../../../admission/index.ts";
 import type { SlowRequests } from "../../../admission/index.ts";
-import type { MessageCounters } from "./gated-stream.ts";
+import type { MessageCounters } from "./intercepted-stream.ts";
 import { type Rpc, rpcPath, rpcTable, waitsForOthers } from "./rpc-table.ts";
 
 const grpcTypes = {
@@ -56,7 +56,7 @@ const names: RequestMetricNames = {
   },
 };
 
-/** What the gate counts of a method. */
+/** What the interceptor counts of a method. */
 export interface RpcCounters {
   readonly started: Counter;
   readonly messages: MessageCounters;

@@ -133,7 +133,7 @@ export function isEndless({ kind, service }: Rpc): boolean {
   return kind === "bidiStream" || (kind === "serverStream" && [election, health].includes(service));
 }
 
-/** Whether its answer waits until somebody else lets go. */
+/** Whether its answer waits until another client releases a lock or resigns. */
 export function waitsForOthers(method: string): boolean {
   return method === "Lock" || method === "Campaign";
 }

@@ -14,7 +14,7 @@ import type {
   StoredKeyValue,
   TxnOpResult,
 } from "../../../node/handle.ts";
-import { expectKind, type QuotaGate, succeeded } from "../../../admission/index.ts";
+import { expectKind, type KeyQuota, succeeded } from "../../../admission/index.ts";
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -25,7 +25,7 @@ import {
   TxnRequest,
 } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
-import { isOvertaken, isUnfinished, readOn, readSelected } from "../range/large-range.ts";
+import { isOvertaken, isUnfinished, continueRange, readSelected } from "../range/large-range.ts";
 import { largeWriteBytesMin, LargeWrites } from "./large-writes.ts";
 import { allowRereading } from "./previous-pairs.ts";
 import { putCost, txnCost } from "./quota-cost.ts";
@@ -44,7 +44,7 @@ import {
   isSerializable,
 } from "./validate.ts";
 
-/** So often a large range begins anew because compaction has overtaken it. */
+/** How often a large range is restarted because compaction has overtaken it. */
 const overtakenMax = 3;
 
 export function kvService(api: ApiContext): Service {
@@ -68,7 +68,7 @@ export function kvService(api: ApiContext): Service {
 
 class Kv {
   readonly #api: ApiContext;
-  readonly #quota: QuotaGate;
+  readonly #quota: KeyQuota;
   readonly #timed: TimedPuts;
   readonly #largeWrites: LargeWrites;
   readonly #clock: Clock;
@@ -78,7 +78,7 @@ class Kv {
 
   constructor(api: ApiContext) {
     this.#api = api;
-    this.#quota = api.requests.quota;
+    this.#quota = api.admission.quota;
     this.#timed = new TimedPuts(api);
     this.#largeWrites = new LargeWrites(api.clock, api.options.metrics);
     this.#clock = api.clock;
@@ -128,7 +128,7 @@ class Kv {
           const at = query.revision === 0 ? revision : query.revision;
           const { count, countedTo } = result;
           const range = { api, call, caller, query, at, revision, count, countedTo };
-          const reply = isSelected ? readSelected(range) : readOn(range, result);
+          const reply = isSelected ? readSelected(range) : continueRange(range, result);
           return reply.catch((error: unknown) => {
             // The latest pairs were asked for, whatever their revision: those of now do as well.
             if (query.revision === 0 && isOvertaken(error) && triesLeft > 0) {
@@ -234,7 +234,7 @@ class Kv {
 
   /**
    * Checks how much a request returns, reading as its caller. This member may not know the caller's
-   * newest rights yet, so a refusal counts only if a linearizable read confirms it.
+   * newest permissions yet, so a refusal counts only if a linearizable read confirms it.
    */
   async #checkSize(caller: Caller, check: (store: KeyReader) => void): Promise<void> {
     const { handle } = this.#api;

@@ -13,7 +13,7 @@ import {
 } from "../../../base/index.ts";
 import { type CallContext, type ReplyBytes, RpcError } from "../../../net/http2/index.ts";
 import type { Service, StreamCall } from "../../../net/http2/index.ts";
-import { expectKind, leaseCostBytes } from "../../../admission/index.ts";
+import { expectKind } from "../../../admission/index.ts";
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -26,14 +26,15 @@ import {
 } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { toRpcError } from "../call/errors.ts";
-import { aTurn } from "../range/large-range.ts";
+import { yieldUnlessCancelled } from "../range/large-range.ts";
+import { leaseCostBytes } from "./quota-cost.ts";
 
 /** Renewals of one stream under way; beyond it the client is asked to wait. */
 const renewalsMax = 256;
 /** Leases live in memory on every member. Clients need one each, or few. */
 const leasesMaxDefault = 500_000;
-/** Leases of a list that are encoded, or looked at, in one go. */
-const leasesPerPiece = 4_096;
+/** Leases of a list that are encoded, or checked, in one chunk. */
+const leasesPerChunk = 4_096;
 const positive63Bits = (1n << 63n) - 1n;
 
 export function leaseService(api: ApiContext): Service {
@@ -66,7 +67,7 @@ export function leaseTtlSecondsMin(electionTimeoutMs: number): number {
 
 async function grant(api: ApiContext, bytes: Uint8Array, call: CallContext): Promise<ReplyBytes> {
   const request = LeaseGrantRequest.decode(bytes);
-  api.requests.quota.check(leaseCostBytes);
+  api.admission.quota.check(leaseCostBytes);
   await checkLeaseCount(api);
   // Raised here, not where it is applied: members may differ in this setting while it is changed.
   const ttl = Math.max(request.ttl, leaseTtlSecondsMin(api.options.electionTimeoutMs));
@@ -82,7 +83,7 @@ async function grant(api: ApiContext, bytes: Uint8Array, call: CallContext): Pro
   });
 }
 
-/** At the door, not where a grant is applied: there every member must decide alike. */
+/** Before the proposal, not where a grant is applied: there every member must decide alike. */
 export async function checkLeaseCount(api: ApiContext): Promise<void> {
   const leasesMax = api.options.leasesMax ?? leasesMaxDefault;
   const count = await api.handle.read<number>(nobody, false, ({ leaseCount }) => leaseCount);
@@ -121,7 +122,7 @@ interface LeaseListing {
   readonly sorting: Steps<BigUint64Array>;
 }
 
-/** Sorted and encoded piece by piece: there may be half a million. */
+/** Sorted and encoded in chunks: there may be half a million. */
 async function leases(api: ApiContext, bytes: Uint8Array, call: CallContext): Promise<ReplyBytes> {
   LeaseLeasesRequest.decode(bytes);
   const caller = api.callerOf(call);
@@ -136,14 +137,14 @@ async function leases(api: ApiContext, bytes: Uint8Array, call: CallContext): Pr
   );
   let step = sorting.next();
   while (step.done !== true) {
-    await aTurn({ api, call });
+    await yieldUnlessCancelled({ api, call });
     step = sorting.next();
   }
   const parts = [api.headerField(revision)];
-  for (let from = 0; from < step.value.length; from += leasesPerPiece) {
-    const ids = [...step.value.subarray(from, from + leasesPerPiece)];
+  for (let from = 0; from < step.value.length; from += leasesPerChunk) {
+    const ids = [...step.value.subarray(from, from + leasesPerChunk)];
     if (from > 0) {
-      await aTurn({ api, call });
+      await yieldUnlessCancelled({ api, call });
     }
     if (!isRoot) {
       await permitLeases(api, caller, ids);
@@ -178,7 +179,7 @@ class KeepAliveStream {
   readonly #call: StreamCall;
   /** Answers in order; undefined while one is not there yet. */
   readonly #answers: (Uint8Array | undefined)[] = [];
-  /** How many answers were sent, so that a place in the queue has a lasting number. */
+  /** How many answers were sent, so that a position in the queue keeps its number. */
   #sent = 0;
   #halfClosed = false;
   #ended = false;
@@ -216,12 +217,12 @@ class KeepAliveStream {
       return;
     }
     const header = this.#api.currentHeader();
-    const place = this.#sent + this.#answers.length;
+    const position = this.#sent + this.#answers.length;
     this.#answers.push(undefined);
     this.#keepAlive(toLeaseId(id)).then(
       (ttl) => {
         const answer = LeaseKeepAliveResponse.encode({ header, id, ttl });
-        this.#answers[place - this.#sent] = answer;
+        this.#answers[position - this.#sent] = answer;
         this.#flush();
       },
       (error: unknown) => this.#fail(error),

@@ -1,5 +1,5 @@
-// Reads from history what a write has replaced or deleted, for a reply that had no room on its
-// connection. The write is done, so it cannot be repeated as a read is.
+// Reads from history what a write has replaced or deleted, for a reply that did not fit into its
+// connection's buffer. The write is done, so it cannot be repeated as a read is.
 
 import { type Caller, grpcStatus, QuorateError } from "../../../base/index.ts";
 import type { Revision } from "../../../base/index.ts";

@@ -1,23 +1,23 @@
-// Limits how much of a range the store reads in one step.
+// Limits how much of a range the store reads at once.
 
 import type { RangeQuery } from "../../../node/handle.ts";
 import { toRangeQuery } from "../../../wire/index.ts";
 import type { RangeRequest } from "../../../wire/index.ts";
 
-/** What is read of a range in one go, bytes of pairs. */
-const rangePieceBytes = 1024 * 1024;
+/** One chunk of a range, bytes of pairs. */
+const rangeChunkBytes = 1024 * 1024;
 /** The same of keys alone, which take as long for each. */
-const keysPieceBytes = 128 * 1024;
+const keysChunkBytes = 128 * 1024;
 
-/** Pages of keys that have come or gone since an old revision, looked at in one go to count. */
+/** Pages of keys that have come or gone since an old revision, visited in one chunk to count. */
 const countedPagesMax = 128;
 
-/** The store's query of a request that passed `checkRange`, as far as it is read in one go. */
+/** The store's query of a request that passed `checkRange`, for its first chunk. */
 export function rangeQuery(request: RangeRequest): RangeQuery {
-  return toRangeQuery(request, pieceBytesOf(request.keysOnly), countedPagesMax);
+  return toRangeQuery(request, chunkBytesOf(request.keysOnly), countedPagesMax);
 }
 
-/** `sizeBytesMax` of one go. */
-export function pieceBytesOf(keysOnly: boolean): number {
-  return keysOnly ? keysPieceBytes : rangePieceBytes;
+/** `sizeBytesMax` of one chunk. */
+export function chunkBytesOf(keysOnly: boolean): number {
+  return keysOnly ? keysChunkBytes : rangeChunkBytes;
 }

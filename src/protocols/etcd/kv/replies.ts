@@ -126,11 +126,11 @@ function pushBody(parts: Uint8Array[], result: TxnOpResult): number {
 
 /** A length-delimited field around what `pushContent` appends. */
 function pushEmbedded(parts: Uint8Array[], field: number, pushContent: () => number): number {
-  const place = parts.length;
+  const prefixAt = parts.length;
   parts.push(emptyBytes);
   const length = pushContent();
   const prefix = lengthPrefix(field, length);
-  parts[place] = prefix;
+  parts[prefixAt] = prefix;
   return prefix.length + length;
 }
 

@@ -9,7 +9,8 @@
 //   second or a thousandth of that time later, whichever is longer, as leases do.
 // - The grant goes into the log right before the first put that uses it, and that put does not wait
 //   for it. So it costs no more time than any other.
-// - Callers share no leases, since attaching a key to a lease takes the right to all its keys.
+// - Callers share no leases, since attaching a key to a lease takes the permission for all its
+//   keys.
 
 import {
   type Caller,
@@ -19,7 +20,7 @@ import {
   toLeaseId,
 } from "../../../base/index.ts";
 import type { CommandResult } from "../../../node/handle.ts";
-import { expectKind, leaseCostBytes } from "../../../admission/index.ts";
+import { expectKind } from "../../../admission/index.ts";
 import {
   LeaseGrantRequest,
   type LeaseOf,
@@ -32,6 +33,7 @@ import {
 } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { checkLeaseCount, leaseTtlSecondsMin, randomLeaseId } from "./lease.ts";
+import { leaseCostBytes } from "./quota-cost.ts";
 
 /** Keys that end together, in one revision. */
 const keysPerLeaseMax = 1_000;
@@ -45,8 +47,8 @@ const grantsSweptMin = 64;
 
 interface SharedLease {
   readonly id: LeaseId;
-  /** Its place in the table. */
-  readonly place: string;
+  /** Its key in `#grants`. */
+  readonly slot: string;
   /** When it ends at the earliest, monotonic milliseconds. */
   readonly endsAtMs: number;
   /** Wall time less monotonic time when it was granted. */
@@ -66,7 +68,7 @@ interface Grant {
 export class TimedPuts {
   readonly #api: ApiContext;
   readonly #ttlSecondsMin: number;
-  /** By the time of the end and the caller; see `#placeOf`. */
+  /** By the time of the end and the caller; see `slotOf`. */
   readonly #grants = new Map<string, Grant>();
   #sweepAt = grantsSweptMin;
 
@@ -129,11 +131,11 @@ export class TimedPuts {
     const clockGapMs = this.#api.clock.wallMs() - nowMs;
     const dueMs = nowMs + ttlSeconds * 1000;
     const latestMs = dueMs + stepSeconds * 1000;
-    for (const place of [
-      placeOf(dueMs, stepSeconds, caller),
-      placeOf(latestMs, stepSeconds, caller),
+    for (const slot of [
+      slotOf(dueMs, stepSeconds, caller),
+      slotOf(latestMs, stepSeconds, caller),
     ]) {
-      const grant = this.#grants.get(place);
+      const grant = this.#grants.get(slot);
       if (grant !== undefined) {
         const { lease } = grant;
         const isInTime = lease.endsAtMs >= dueMs && lease.endsAtMs <= latestMs;
@@ -147,7 +149,7 @@ export class TimedPuts {
     this.#sweep(nowMs);
     const lease: SharedLease = {
       id: randomLeaseId(this.#api),
-      place: placeOf(latestMs, stepSeconds, caller),
+      slot: slotOf(latestMs, stepSeconds, caller),
       endsAtMs: latestMs,
       clockGapMs,
       keysLeft: keysPerLeaseMax - keys,
@@ -155,7 +157,7 @@ export class TimedPuts {
     const ttl = Math.min(ttlSeconds + stepSeconds, leaseTtlSecondsMax);
     const grant = { lease, proposed: this.#propose(lease, ttl, caller) };
     grant.proposed.catch(() => this.#forget(lease));
-    this.#grants.set(lease.place, grant);
+    this.#grants.set(lease.slot, grant);
     return grant;
   }
 
@@ -164,8 +166,8 @@ export class TimedPuts {
     ttl: number,
     caller: Caller,
   ): Promise<{ readonly applied: Promise<void> }> {
-    const { handle, requests } = this.#api;
-    requests.quota.check(leaseCostBytes);
+    const { handle, admission } = this.#api;
+    admission.quota.check(leaseCostBytes);
     await checkLeaseCount(this.#api);
     const body = LeaseGrantRequest.encode({ ttl, id: lease.id });
     const applied = handle.propose("leaseGrant", body, caller).then((result) => {
@@ -175,9 +177,9 @@ export class TimedPuts {
     return { applied };
   }
 
-  #forget({ place, id }: SharedLease): void {
-    if (this.#grants.get(place)?.lease.id === id) {
-      this.#grants.delete(place);
+  #forget({ slot, id }: SharedLease): void {
+    if (this.#grants.get(slot)?.lease.id === id) {
+      this.#grants.delete(slot);
     }
   }
 
@@ -195,7 +197,7 @@ export class TimedPuts {
   }
 }
 
-/** Leases that end within the same step of time and serve the same caller have the same place. */
-function placeOf(endsAtMs: number, stepSeconds: number, { user, authRevision }: Caller): string {
+/** Leases that end within the same step of time and serve the same caller have the same slot. */
+function slotOf(endsAtMs: number, stepSeconds: number, { user, authRevision }: Caller): string {
   return `${stepSeconds} ${Math.floor(endsAtMs / (stepSeconds * 1000))} ${authRevision} ${user}`;
 }

@@ -1,7 +1,7 @@
-// Unary ranges that are too large to be read in one step. The store cuts the result at a size
-// limit; the rest is read in pieces at the same revision, with other work in between. So memory
-// holds the answer once, but not all blocks and pages that it came from. answer-budget.ts limits
-// the memory of all answers in progress.
+// Unary ranges that are too large to be read at once. The store cuts the result at a size limit;
+// the rest is read in chunks at the same revision, with other work in between. So memory holds the
+// reply once, but not all blocks and pages that it came from. range-budget.ts limits the memory of
+// all replies in progress.
 
 import {
   type Caller,
@@ -14,10 +14,10 @@ import {
 import { must, partialRangeMetadata, QuorateError, type Revision } from "../../../base/index.ts";
 import { type CallContext, type ReplyBytes, RpcError } from "../../../net/http2/index.ts";
 import type { RangeQuery, RangeResult } from "../../../node/handle.ts";
-import type { UnfinishedAnswer } from "./answer-budget.ts";
+import type { ReplyMemory } from "./range-budget.ts";
 import type { ApiContext } from "../call/context.ts";
 import { countPairs, keyOf, messageOfPair, PairCursor } from "./pair-keys.ts";
-import { pieceBytesOf } from "../kv/range-query.ts";
+import { chunkBytesOf } from "../kv/range-query.ts";
 import { oldKeysAtOnceMax, RangeSelection, takesAll, takesLastKeys } from "./range-selection.ts";
 import { rangeReply } from "../kv/replies.ts";
 
@@ -25,11 +25,11 @@ import { rangeReply } from "../kv/replies.ts";
  * An answer that grows larger is refused: it would have to be in memory as a whole.
  * @limit etcd: Size of a range reply. It is refused; read in pages or with `RangeStream`.
  */
-const answerBytesMax = 512 * 1024 * 1024;
+const replyBytesMax = 512 * 1024 * 1024;
 /** An answer ends after so much if its client allows that. */
 const partialBytesMin = 4 * 1024 * 1024;
 /** Pairs read one by one and then joined. */
-const keysPerPieceMax = 1_000;
+const keysPerChunkMax = 1_000;
 /** Of these at a time, since their sizes are not known before. */
 const keysAtOnceMax = 16;
 
@@ -46,7 +46,7 @@ const inKeyOrder = {
   maxCreateRevision: 0,
 } as const satisfies Partial<RangeQuery>;
 
-/** A range that is read in pieces, and for whom. */
+/** A range that is read in chunks, and for whom. */
 export interface LargeRange {
   readonly api: ApiContext;
   readonly call: CallContext;
@@ -67,44 +67,48 @@ export function isUnfinished(result: RangeResult): boolean {
 }
 
 /**
- * Reads on where `first` stops. Throws when too many such ranges are under way, and "compacted"
+ * Continues where `first` stops. Throws when too many such ranges are under way, and "compacted"
  * when compaction overtakes it.
  */
-export function readOn(range: LargeRange, first: RangeResult): Promise<ReplyBytes> {
-  const memory = range.api.answers.open(range.call);
-  const pieces = new Pieces(memory);
+export function continueRange(range: LargeRange, first: RangeResult): Promise<ReplyBytes> {
+  const memory = range.api.rangeBudget.open(range.call);
+  const chunks = new ReplyChunks(memory);
   // One that has to wait holds nothing meanwhile, and begins anew.
-  const hasRoom = memory.tryGrow();
-  if (hasRoom) {
-    pieces.add(joinedFieldsOf(first));
+  const hasMemory = memory.tryGrow();
+  if (hasMemory) {
+    chunks.add(joinedFieldsOf(first));
   }
-  const more = hasRoom ? first.more : !range.query.countOnly;
-  return readRest(range, pieces, more).finally(() => memory.close());
+  const more = hasMemory ? first.more : !range.query.countOnly;
+  return readRest(range, chunks, more).finally(() => memory.close());
 }
 
-async function readRest(range: LargeRange, pieces: Pieces, hasMore: boolean): Promise<ReplyBytes> {
+async function readRest(
+  range: LargeRange,
+  chunks: ReplyChunks,
+  hasMore: boolean,
+): Promise<ReplyBytes> {
   const { query } = range;
   let more = hasMore;
-  while (more && (query.limit === 0 || pieces.keys < query.limit) && !pieces.suffice(range)) {
-    await pieces.turn(range);
-    const last = pieces.lastField;
-    const result = await readPiece(range, {
+  while (more && (query.limit === 0 || chunks.keys < query.limit) && !chunks.suffice(range)) {
+    await chunks.beforeNext(range);
+    const last = chunks.lastField;
+    const result = await readChunk(range, {
       ...query,
       key: last === undefined ? query.key : keyBehind(last),
-      limit: query.limit === 0 ? 0 : query.limit - pieces.keys,
+      limit: query.limit === 0 ? 0 : query.limit - chunks.keys,
     });
-    pieces.add(joinedFieldsOf(result));
+    chunks.add(joinedFieldsOf(result));
     more = result.more;
   }
-  return pieces.reply(range, more, await countOf(range));
+  return chunks.reply(range, more, await countOf(range));
 }
 
-/** All keys of the range: those that were not counted yet are counted in pieces, too. */
+/** All keys of the range: those that were not counted yet are counted in chunks, too. */
 export async function countOf(range: LargeRange): Promise<number> {
   let { count, countedTo } = range;
   while (countedTo !== undefined) {
-    await aTurn(range);
-    const rest = await readPiece(range, { ...range.query, key: countedTo, countOnly: true });
+    await yieldUnlessCancelled(range);
+    const rest = await readChunk(range, { ...range.query, key: countedTo, countOnly: true });
     count += rest.count;
     countedTo = rest.countedTo;
   }
@@ -116,19 +120,19 @@ export async function countOf(range: LargeRange): Promise<number> {
  * where it can, keeps those of the answer, and reads these.
  */
 export async function readSelected(range: LargeRange): Promise<ReplyBytes> {
-  const memory = range.api.answers.open(range.call);
+  const memory = range.api.rangeBudget.open(range.call);
   try {
-    const pieces = new Pieces(memory);
-    const { selection, keysOnly } = await select(range, pieces, takesAll(range.query));
+    const chunks = new ReplyChunks(memory);
+    const { selection, keysOnly } = await select(range, chunks, takesAll(range.query));
     const fields = selection.finish();
     const isWhole = keysOnly === range.query.keysOnly;
-    while (pieces.keys < fields.length && !pieces.suffice(range)) {
-      const some = fields.slice(pieces.keys, pieces.keys + pieces.keysPerPiece);
-      await pieces.turn(range);
-      pieces.add(isWhole ? some : await readPairs(range, some));
+    while (chunks.keys < fields.length && !chunks.suffice(range)) {
+      const some = fields.slice(chunks.keys, chunks.keys + chunks.keysPerChunk);
+      await chunks.beforeNext(range);
+      chunks.add(isWhole ? some : await readPairs(range, some));
     }
-    const more = selection.more || pieces.keys < fields.length;
-    return pieces.reply(range, more, await countOf(range));
+    const more = selection.more || chunks.keys < fields.length;
+    return chunks.reply(range, more, await countOf(range));
   } finally {
     memory.close();
   }
@@ -139,29 +143,29 @@ export async function readSelected(range: LargeRange): Promise<ReplyBytes> {
  */
 async function select(
   range: LargeRange,
-  pieces: Pieces,
+  chunks: ReplyChunks,
   readsAhead: boolean,
 ): Promise<{ readonly selection: RangeSelection; readonly keysOnly: boolean }> {
   const { query } = range;
   const selection = new RangeSelection(query);
   const needsValues = query.sortTarget === "value";
   const keysOnly = !needsValues && (query.keysOnly || !readsAhead);
-  const sizeBytesMax = pieceBytesOf(keysOnly);
+  const sizeBytesMax = chunkBytesOf(keysOnly);
   const everything: RangeQuery = { ...query, ...inKeyOrder, limit: 0, keysOnly, sizeBytesMax };
   let key = takesLastKeys(query) ? await startOfLast(range) : query.key;
   let more = true;
   while (more && !selection.isFull) {
     if (!keysOnly && !needsValues && selection.sizeBytes > readAheadBytesMax) {
-      return select(range, pieces, false);
+      return select(range, chunks, false);
     }
-    await pieces.turn(range);
-    const result = await readPiece(range, { ...everything, key });
+    await chunks.beforeNext(range);
+    const result = await readChunk(range, { ...everything, key });
     // A copy, since the store gives views of cached blocks.
     const pair = new PairCursor(concatBytes(joinedFieldsOf(result)));
     while (pair.next()) {
       selection.add(pair);
     }
-    pieces.besides(selection.sizeBytes);
+    chunks.besides(selection.sizeBytes);
     more = result.more && pair.field.length > 0;
     key = more ? keyBehind(pair.field) : key;
   }
@@ -175,7 +179,7 @@ async function startOfLast(range: LargeRange): Promise<Uint8Array> {
   let { rangeEnd } = query;
   for (let left = query.limit + 1; left > 0; left -= stepKeys) {
     const limit = Math.min(left, stepKeys);
-    const { kvs } = await readPiece(range, { ...query, rangeEnd, keysOnly: true, limit });
+    const { kvs } = await readChunk(range, { ...query, rangeEnd, keysOnly: true, limit });
     const lowest = kvs[limit - 1];
     if (lowest === undefined) {
       return query.key;
@@ -188,15 +192,15 @@ async function startOfLast(range: LargeRange): Promise<Uint8Array> {
   return rangeEnd;
 }
 
-/** The pairs whose keys are those of `fields`, as the range wants them, until they fill a piece. */
+/** The pairs whose keys are those of `fields`, as the range wants them, until they fill a chunk. */
 async function readPairs(range: LargeRange, fields: readonly Uint8Array[]): Promise<Uint8Array[]> {
   const one: RangeQuery = { ...range.query, ...inKeyOrder, rangeEnd: emptyBytes };
   const pairs: Uint8Array[] = [];
-  for (let sizeBytes = 0; pairs.length < fields.length && sizeBytes < pieceBytesOf(false);) {
+  for (let sizeBytes = 0; pairs.length < fields.length && sizeBytes < chunkBytesOf(false);) {
     const results = await Promise.all(
       fields
         .slice(pairs.length, pairs.length + keysAtOnceMax)
-        .map((field) => readPiece(range, { ...one, key: keyOf(messageOfPair(field)) })),
+        .map((field) => readChunk(range, { ...one, key: keyOf(messageOfPair(field)) })),
     );
     for (const { kvs } of results) {
       const { field } = must(kvs[0], "the key was found at this revision");
@@ -208,45 +212,47 @@ async function readPairs(range: LargeRange, fields: readonly Uint8Array[]): Prom
 }
 
 /** Reads at the revision of the range; nothing is counted. */
-async function readPiece(range: LargeRange, query: RangeQuery): Promise<RangeResult> {
-  const piece: RangeQuery = { ...query, revision: range.at, uncounted: true };
+async function readChunk(range: LargeRange, query: RangeQuery): Promise<RangeResult> {
+  const chunk: RangeQuery = { ...query, revision: range.at, uncounted: true };
   const { api, caller } = range;
-  return await api.handle.read<RangeResult>(caller, false, ({ store }) => store.range(piece));
+  return await api.handle.read<RangeResult>(caller, false, ({ store }) => store.range(chunk));
 }
 
-/** Whether a failure of `readOn` may be the last one: the same range at a newer revision may do. */
+/**
+ * Whether `continueRange` failed for a compaction, so that a retry at a newer revision may succeed.
+ */
 export function isOvertaken(error: unknown): boolean {
   return error instanceof QuorateError && error.code === "compacted";
 }
 
 /** An answer as it grows. */
-class Pieces {
-  readonly #memory: UnfinishedAnswer;
-  readonly #pieces: Uint8Array[] = [];
+class ReplyChunks {
+  readonly #memory: ReplyMemory;
+  readonly #chunks: Uint8Array[] = [];
   #bytes = 0;
   #besidesBytes = 0;
   keys = 0;
   /** That of the last pair; undefined while there is none. */
   lastField: Uint8Array | undefined;
 
-  constructor(memory: UnfinishedAnswer) {
+  constructor(memory: ReplyMemory) {
     this.#memory = memory;
   }
 
   /** Copies the fields of some pairs, joined or not: what they are views of is not kept. */
   add(fields: readonly Uint8Array[]): void {
-    const piece = concatBytes(fields);
-    if (piece.length > 0) {
-      const { count, last } = countPairs(piece);
-      this.lastField = piece.subarray(last);
+    const chunk = concatBytes(fields);
+    if (chunk.length > 0) {
+      const { count, last } = countPairs(chunk);
+      this.lastField = chunk.subarray(last);
       this.keys += count;
     }
-    this.#pieces.push(piece);
-    this.#bytes += piece.length;
+    this.#chunks.push(chunk);
+    this.#bytes += chunk.length;
     this.#held();
   }
 
-  /** So many bytes are held besides the pieces. */
+  /** So many bytes are held besides the chunks. */
   besides(sizeBytes: number): void {
     this.#besidesBytes = sizeBytes;
     this.#held();
@@ -257,33 +263,33 @@ class Pieces {
     return this.#bytes >= partialBytesMin && call.metadata(partialRangeMetadata) === "true";
   }
 
-  /** How many more pairs make a piece, by those that there are. */
-  get keysPerPiece(): number {
-    const goalBytes = pieceBytesOf(false);
+  /** How many more pairs make a chunk, by those that there are. */
+  get keysPerChunk(): number {
+    const goalBytes = chunkBytesOf(false);
     const averageBytes = this.keys === 0 ? goalBytes / 16 : this.#bytes / this.keys;
-    return Math.max(1, Math.min(keysPerPieceMax, Math.floor(goalBytes / averageBytes)));
+    return Math.max(1, Math.min(keysPerChunkMax, Math.floor(goalBytes / averageBytes)));
   }
 
   #held(): void {
     const sizeBytes = this.#bytes + this.#besidesBytes;
     this.#memory.holds(sizeBytes);
-    if (sizeBytes > answerBytesMax) {
+    if (sizeBytes > replyBytesMax) {
       throw new RpcError(
         grpcStatus.resourceExhausted,
-        `grpc: trying to send message larger than max (${sizeBytes} vs. ${answerBytesMax}); ` +
+        `grpc: trying to send message larger than max (${sizeBytes} vs. ${replyBytesMax}); ` +
           "ask for fewer keys at a time or use RangeStream",
       );
     }
   }
 
-  /** Lets others have theirs, and waits for memory. */
-  async turn(range: LargeRange): Promise<void> {
+  /** Waits for memory, and lets other work run. */
+  async beforeNext(range: LargeRange): Promise<void> {
     await this.#memory.grow();
-    await aTurn(range);
+    await yieldUnlessCancelled(range);
   }
 
   reply({ api, revision }: LargeRange, more: boolean, count: number): ReplyBytes {
-    const whole = { kvs: [], fields: this.#pieces, more, count };
+    const whole = { kvs: [], fields: this.#chunks, more, count };
     return rangeReply(api.headerField(revision), whole);
   }
 }
@@ -293,7 +299,7 @@ function fieldsOf({ kvs }: RangeResult): Uint8Array[] {
   return kvs.map(({ field }) => field);
 }
 
-/** The same bytes in fewer pieces, where the store has them so. */
+/** The same bytes in fewer buffers, where the store has them so. */
 function joinedFieldsOf(result: RangeResult): readonly Uint8Array[] {
   return result.fields ?? fieldsOf(result);
 }
@@ -303,9 +309,12 @@ function keyBehind(field: Uint8Array): Uint8Array {
   return successor(keyOf(messageOfPair(field)));
 }
 
-/** Lets others have a turn. Throws when nobody waits for the answer any more. */
-export async function aTurn({ api, call }: Pick<LargeRange, "api" | "call">): Promise<void> {
-  await api.pieceTurn();
+/** Lets other work run. Throws when nobody waits for the answer any more. */
+export async function yieldUnlessCancelled({
+  api,
+  call,
+}: Pick<LargeRange, "api" | "call">): Promise<void> {
+  await api.nextTimeSlice();
   if (call.cancelled) {
     throw new RpcError(grpcStatus.cancelled, "context canceled");
   }

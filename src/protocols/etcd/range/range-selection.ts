@@ -1,6 +1,6 @@
-// Sorting and filtering a range that is read in pieces. It gets all pairs in key order and keeps
+// Sorting and filtering a range that is read in chunks. It gets all pairs in key order and keeps
 // only those that may be part of the answer. The rules are the same as in range/range.ts, which
-// handles smaller ranges in one step.
+// handles smaller ranges at once.
 
 import { compareBytes, copyBytes, hasFilter } from "../../../base/index.ts";
 import type { RangeQuery, KeyReader } from "../../../node/handle.ts";
@@ -9,11 +9,13 @@ import { messageOfPair, type PairCursor } from "./pair-keys.ts";
 
 /** What a pair costs besides its bytes while it is kept, roughly. */
 const rowOverheadBytes = 200;
-/** Rows that may gather before the best are chosen, besides twice the limit, and their bytes. */
+/**
+ * Rows that may accumulate before the best are chosen, besides twice the limit, and their bytes.
+ */
 const slackRows = 256;
 const slackBytes = 4 * 1024 * 1024;
 
-/** Keys looked at in one go, and what their pairs take, bytes. */
+/** Keys visited at once, and what their pairs take, bytes. */
 const keysAtOnceMax = 2_000;
 const bytesAtOnceMax = 4 * 1024 * 1024;
 /** At an old revision, where the sizes of pairs are not known before they are read. */
@@ -27,7 +29,7 @@ interface Row {
   readonly by: number | Uint8Array;
 }
 
-/** Whether a range is sorted or filtered, and too large for one go. */
+/** Whether a range is sorted or filtered, and too large to be read at once. */
 export function isLargeSelection(store: KeyReader, query: RangeQuery): boolean {
   const { rangeEnd, countOnly, sortTarget, sortOrder } = query;
   const isSelective = sortTarget !== "key" || sortOrder === "descend" || hasFilter(query);
@@ -43,7 +45,7 @@ export function isLargeSelection(store: KeyReader, query: RangeQuery): boolean {
   );
 }
 
-/** Whether a range wants its last keys, and so few that the store finds them in one go. */
+/** Whether a range wants its last keys, and so few that the store finds them at once. */
 export function takesLastKeys(query: RangeQuery): boolean {
   const { sortTarget, sortOrder, limit } = query;
   const isBackwards = sortTarget === "key" && sortOrder === "descend" && !hasFilter(query);

@@ -7,8 +7,8 @@
 // read when the connection has sent the previous ones. A range that is sorted by anything but its
 // keys is answered as by Range, in one chunk.
 //
-// Many streams at once get smaller chunks. If they took turns instead, those that are not read
-// would hold up the others. A chunk that still finds no room is dropped, and read again later.
+// Many streams at once get smaller chunks. If they were queued instead, those that are not read
+// would hold up the others. A chunk that still does not fit is dropped, and read again later.
 
 import {
   type Caller,
@@ -32,7 +32,7 @@ import { toRpcError } from "../call/errors.ts";
 import { onRequest } from "../call/one-request.ts";
 import { countOf, type LargeRange } from "./large-range.ts";
 import { keyOf } from "./pair-keys.ts";
-import { pieceBytesOf, rangeQuery } from "../kv/range-query.ts";
+import { chunkBytesOf, rangeQuery } from "../kv/range-query.ts";
 import { pushRange } from "../kv/replies.ts";
 import { checkRange } from "../kv/validate.ts";
 
@@ -78,7 +78,7 @@ async function send(streams: Streams, call: StreamCall, bytes: Uint8Array): Prom
     if (chunks.isDone) {
       return;
     }
-    await chunks.room;
+    await chunks.drained;
   }
 }
 
@@ -86,7 +86,7 @@ async function send(streams: Streams, call: StreamCall, bytes: Uint8Array): Prom
 class Chunks {
   isDone = false;
   /** Pending while the connection is full. */
-  room: Promise<void> | undefined;
+  drained: Promise<void> | undefined;
   readonly #streams: Streams;
   readonly #call: StreamCall;
   readonly #caller: Caller;
@@ -98,7 +98,7 @@ class Chunks {
   #first: Pick<LargeRange, "at" | "revision" | "count" | "countedTo"> | undefined;
   /** Of the last chunk. The next is the same or about as large. */
   #chunkBytes = 0;
-  #onRoom: (() => void) | undefined;
+  #onDrain: (() => void) | undefined;
 
   constructor(streams: Streams, call: StreamCall, request: RangeRequest) {
     this.#streams = streams;
@@ -108,11 +108,11 @@ class Chunks {
     this.#query = { ...rangeQuery(request), sortOrder: "none" };
     this.#keysLeft = this.#query.limit || Number.POSITIVE_INFINITY;
     call.onDrain(() => {
-      if (this.#hasRoom) {
-        this.#onRoom?.();
+      if (this.#hasCapacity) {
+        this.#onDrain?.();
       }
     });
-    call.onCancel(() => this.#onRoom?.());
+    call.onCancel(() => this.#onDrain?.());
   }
 
   async sendNext(): Promise<void> {
@@ -131,7 +131,7 @@ class Chunks {
     if (this.#write(message)) {
       this.#keysLeft -= kvs.length;
       this.#query = { ...this.#query, key: successor(keyOf(last.message)) };
-      this.#chunkKeys = nextChunkKeys(kvs.length, this.#chunkBytes, api.requests.requestBytesMax);
+      this.#chunkKeys = nextChunkKeys(kvs.length, this.#chunkBytes, api.admission.requestBytesMax);
     }
   }
 
@@ -143,7 +143,7 @@ class Chunks {
     const chunk: RangeQuery = {
       ...query,
       limit: query.countOnly ? 0 : Math.min(this.#chunkKeys, this.#keysLeft),
-      sizeBytesMax: Math.min(pieceBytesOf(query.keysOnly), shareBytes),
+      sizeBytesMax: Math.min(chunkBytesOf(query.keysOnly), shareBytes),
     };
     const { handle } = this.#streams.api;
     const { result, revision } = await handle.read(this.#caller, linearizable, ({ store }) => ({
@@ -158,19 +158,19 @@ class Chunks {
     return result;
   }
 
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     return this.#call.hasRoom?.(this.#chunkBytes) !== false;
   }
 
-  /** False if it has no room. */
+  /** False if it does not fit. */
   #write(message: readonly Uint8Array[]): boolean {
     const call = this.#call;
     this.#chunkBytes = totalLength(message);
-    const fits = this.#hasRoom;
-    const mayGoOn = fits && call.write(message) && this.#hasRoom;
-    if (!mayGoOn && !call.cancelled) {
-      this.room = new Promise((resolve) => {
-        this.#onRoom = resolve;
+    const fits = this.#hasCapacity;
+    const mayContinue = fits && call.write(message) && this.#hasCapacity;
+    if (!mayContinue && !call.cancelled) {
+      this.drained = new Promise((resolve) => {
+        this.#onDrain = resolve;
       });
     }
     return fits;

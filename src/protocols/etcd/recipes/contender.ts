@@ -1,4 +1,4 @@
-// The place of one Lock or Campaign call among the keys under a name.
+// The key of one Lock or Campaign call in the queue under a name.
 //
 // A client that loses its member asks another one, with the same lease and so for the same key. The
 // first member may learn much later that its call was given up, and must not delete the key then:
@@ -83,7 +83,7 @@ export class Contender {
   }
 
   /** Resolves with a revision at which its key was the oldest. */
-  async awaitTurn(signal: AbortSignal): Promise<Revision> {
+  async waitUntilOldest(signal: AbortSignal): Promise<Revision> {
     await this.#recipes.waitForOlder(this.#prefix, this.createRevision - 1, signal);
     const { pair, revision } = await this.#recipes.first({ key: this.key });
     if (pair?.createRevision !== this.createRevision) {

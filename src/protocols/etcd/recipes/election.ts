@@ -92,11 +92,11 @@ class Election {
     const { revision, isOldest } = await contender.enter(value);
     try {
       if (!isOldest) {
-        await contender.awaitTurn(signal);
+        await contender.waitUntilOldest(signal);
       }
       return revision;
     } catch (error) {
-      // A client that has gone, or has lost its rights, must not come to lead.
+      // A client that has gone, or has lost its permissions, must not come to lead.
       if (signal.aborted || (error instanceof QuorateError && deniedCodes.has(error.code))) {
         await contender.withdraw();
       }

@@ -41,7 +41,7 @@ async function lock(
 async function acquire(contender: Contender, signal: AbortSignal): Promise<Revision> {
   const { revision, isOldest } = await contender.enter();
   try {
-    return isOldest ? revision : await contender.awaitTurn(signal);
+    return isOldest ? revision : await contender.waitUntilOldest(signal);
   } catch (error) {
     // Whoever does not wait any more must not be waited for.
     await contender.withdraw();

@@ -1,5 +1,5 @@
-// Replies of which a client needs only the newest. A reply that waits for a slow client is
-// replaced by its successor, so at most one waits.
+// Coalesces the replies of a stream whose client needs only the newest. A reply that waits for a
+// slow client is replaced by its successor, so at most one waits.
 
 import type { ReplyBytes, StreamCall } from "../../../net/http2/index.ts";
 

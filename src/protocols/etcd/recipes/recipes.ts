@@ -4,7 +4,7 @@
 //
 // Each contender puts "<name>/<its lease in hex>" once; the oldest key under the name holds the
 // lock. A waiting contender watches only its predecessor's key, so each release wakes one
-// contender. Unlike in etcd, keys of nested names, "<name>/other/<lease>", are passed over.
+// contender. Unlike in etcd, keys of nested names, "<name>/other/<lease>", are ignored.
 
 import {
   type Caller,
@@ -29,7 +29,7 @@ import type {
   WatchEvent,
   WatchOptions,
 } from "../../../node/handle.ts";
-import { expectKind, leaseCostBytes, succeeded } from "../../../admission/index.ts";
+import { expectKind, succeeded } from "../../../admission/index.ts";
 import {
   Compare,
   CompareTarget,
@@ -45,7 +45,7 @@ import {
 } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { randomLeaseId } from "../kv/lease.ts";
-import { txnCost } from "../kv/quota-cost.ts";
+import { leaseCostBytes, txnCost } from "../kv/quota-cost.ts";
 import { rangeQuery } from "../kv/range-query.ts";
 import { checkKeyLength } from "../kv/validate.ts";
 
@@ -82,7 +82,7 @@ export class Recipes {
   /** `call` is whom all steps are taken for: each needs what it would need by itself. */
   constructor(api: ApiContext, call: CallContext) {
     this.#api = api;
-    this.#caller = api.lastingCallerOf(call);
+    this.#caller = api.streamCallerOf(call);
   }
 
   #propose(kind: CommandKind, encoded: Uint8Array): Promise<CommandResult> {
@@ -92,8 +92,8 @@ export class Recipes {
   }
 
   /**
-   * Takes it again if users or roles have changed meanwhile. The client cannot: it would lose its
-   * place, or leave a key behind that holds up all others.
+   * Retries if users or roles have changed meanwhile. The client cannot: it would lose its
+   * position, or leave a key behind that holds up all others.
    */
   async #step<T>(take: (caller: Caller) => T | Promise<T>): Promise<T> {
     const caller = this.#caller();
@@ -113,7 +113,7 @@ export class Recipes {
     if (lease !== 0n) {
       return lease;
     }
-    this.#api.requests.quota.check(leaseCostBytes);
+    this.#api.admission.quota.check(leaseCostBytes);
     const request = LeaseGrantRequest.encode({
       ttl: sessionTtlSeconds,
       id: randomLeaseId(this.#api),
@@ -124,11 +124,11 @@ export class Recipes {
 
   async txn(partial: Partial<TxnRequest>): Promise<TxnResult> {
     const request = TxnRequest.create(partial);
-    this.#api.requests.quota.check(txnCost(request));
+    this.#api.admission.quota.check(txnCost(request));
     return expectKind(await this.#propose("txn", TxnRequest.encode(request)), "txn");
   }
 
-  /** For cleaning up after a call, whose caller may have lost its rights. */
+  /** For cleaning up after a call, whose caller may have lost its permissions. */
   async txnAsSystem(partial: Partial<TxnRequest>): Promise<void> {
     const encoded = TxnRequest.encode(TxnRequest.create(partial));
     succeeded(await this.#api.handle.propose("txn", encoded, system));

@@ -1,6 +1,6 @@
-// What watches that hear the same events have in common: the header and the events of their
-// responses, encoded once. A revision may have very many events, and reaches a watch in one
-// response; so a long one is encoded in turns, with other work in between.
+// Encodes the header and events of a watch response once for all watches that receive the same
+// events. A revision may have very many events, and reaches a watch in one response; so a long one
+// is encoded in chunks, with other work in between.
 
 import { concatBytes } from "../../../base/index.ts";
 import type { WatchEvent } from "../../../node/handle.ts";
@@ -9,10 +9,10 @@ import type { ApiContext } from "../call/context.ts";
 
 /** A body up to this size is one piece, copied once for all its watches, bytes. */
 const joinedBodyBytesMax = 32 * 1024;
-/** Events that are encoded in one go. */
-const turnEventsMax = 1_000;
+/** Events that are encoded in one chunk. */
+const chunkEventsMax = 1_000;
 /** Fewer of them where they are large, since they are copied, bytes. */
-const turnBytesMax = 1024 * 1024;
+const chunkBytesMax = 1024 * 1024;
 
 export interface Body {
   readonly events: readonly WatchEvent[];
@@ -23,7 +23,7 @@ export interface Body {
   readonly sizeBytes: number;
 }
 
-/** For all watches of all streams: the node hands the same array to those that hear the same. */
+/** For all watches of all streams: the node hands the same array to those with the same events. */
 export class BodyEncoder {
   readonly #api: ApiContext;
   #last: Body | undefined;
@@ -34,8 +34,8 @@ export class BodyEncoder {
   }
 
   encode(events: readonly WatchEvent[], revision: number): Body | Promise<Body> {
-    if (events.length > turnEventsMax) {
-      const body = this.#long.get(events) ?? this.#encodeInTurns(events, revision);
+    if (events.length > chunkEventsMax) {
+      const body = this.#long.get(events) ?? this.#encodeInChunks(events, revision);
       this.#long.set(events, body);
       return body;
     }
@@ -56,16 +56,16 @@ export class BodyEncoder {
     return body;
   }
 
-  async #encodeInTurns(events: readonly WatchEvent[], revision: number): Promise<Body> {
+  async #encodeInChunks(events: readonly WatchEvent[], revision: number): Promise<Body> {
     const header = this.#api.headerField(revision);
     const parts: Uint8Array[] = [];
     let sizeBytes = 0;
     for (let at = 0; at < events.length;) {
-      await this.#api.turn();
+      await this.#api.yieldToLoop();
       const some: Uint8Array[] = [];
       const [end, endBytes] = [
-        Math.min(events.length, at + turnEventsMax),
-        sizeBytes + turnBytesMax,
+        Math.min(events.length, at + chunkEventsMax),
+        sizeBytes + chunkBytesMax,
       ];
       while (at < end && sizeBytes < endBytes) {
         const { event, previous } = events[at++] as WatchEvent;

@@ -1,7 +1,8 @@
-// The watches of one stream: what responses need to know of them, and how many there may be.
+// The watches of one stream, with the limits on their number and memory.
 
+import type { BudgetOwner } from "../../../net/listener/index.ts";
 import type { WatchOptions } from "../../../node/handle.ts";
-import type { StateBudget, StateOwner } from "../../../admission/index.ts";
+import type { StateBudget } from "../../../admission/index.ts";
 
 export interface WatchLimits {
   readonly streamWatchesMax: number;
@@ -37,10 +38,10 @@ export class WatchTotals {
 
 export class WatchTable {
   readonly #totals: WatchTotals;
-  readonly #owner: StateOwner;
+  readonly #owner: BudgetOwner;
   readonly #watches = new Map<bigint, Watch>();
 
-  constructor(totals: WatchTotals, owner: StateOwner) {
+  constructor(totals: WatchTotals, owner: BudgetOwner) {
     this.#owner = owner;
     this.#totals = totals;
   }
@@ -51,10 +52,10 @@ export class WatchTable {
     if (this.#watches.size >= limits.streamWatchesMax) {
       return `etcdserver: too many watches on one stream, ${limits.streamWatchesMax} at most`;
     }
-    if (watches >= limits.memberWatchesMax && !budget.isModest(this.#owner)) {
+    if (watches >= limits.memberWatchesMax && !budget.keepsLittle(this.#owner)) {
       return `etcdserver: too many watches on this member, ${limits.memberWatchesMax} at most`;
     }
-    return budget.hasRoomFor(this.#owner, bytesOf(options))
+    return budget.hasCapacityFor(this.#owner, bytesOf(options))
       ? undefined
       : "etcdserver: this member has no memory for further watches";
   }
@@ -70,7 +71,7 @@ export class WatchTable {
   set(watchId: bigint, watch: Watch): void {
     this.#watches.set(watchId, watch);
     this.#totals.watches++;
-    this.#totals.budget.add(this.#owner, bytesOf(watch.options));
+    this.#totals.budget.charge(this.#owner, bytesOf(watch.options));
   }
 
   /** False when there was none. */
@@ -81,7 +82,7 @@ export class WatchTable {
     }
     this.#watches.delete(watchId);
     this.#totals.watches--;
-    this.#totals.budget.add(this.#owner, -bytesOf(watch.options));
+    this.#totals.budget.charge(this.#owner, -bytesOf(watch.options));
     return true;
   }
 

@@ -46,7 +46,7 @@ import { type Watch, WatchTable, WatchTotals } from "./watch-table.ts";
 /** Responses and bytes that may wait for the connection before events are held back. */
 const queuedResponsesMax = 128;
 const queuedBytesMax = 4 * 1024 * 1024;
-/** Of more than this, each fragment waits until the connection has room. */
+/** Of more than this, each fragment waits until the connection has capacity. */
 const fragmentedAtOnceBytesMax = 8 * 1024 * 1024;
 
 /** The names in Go of the codes that a watch can be refused with. */
@@ -63,7 +63,7 @@ const fragmentField = new Uint8Array([0x38, 0x01]);
 
 export function watchService(api: ApiContext): Service {
   const bodies = new BodyEncoder(api);
-  const totals = new WatchTotals(api.requests.state, api.options.watchLimits);
+  const totals = new WatchTotals(api.admission.memory.state, api.options.watchLimits);
   return {
     name: "etcdserverpb.Watch",
     methods: {
@@ -88,31 +88,31 @@ class WatchCall implements CallerWatchSink {
   /** Responses written since the connection asked to wait; undefined while it does not. */
   #waiting: number | undefined;
   #isFull = false;
-  /** What came after events that are encoded in turns, and waits for them. */
-  #late: CallerWatchNotice[] | undefined;
-  /** The first of these turns has come: until then everybody is told of the same events. */
+  /** Notices that wait behind events that are encoded in chunks. */
+  #deferred: CallerWatchNotice[] | undefined;
+  /** The first chunk has begun. Until then all watches are still notified of the same events. */
   #isBusy = false;
-  #onRoom: (() => void) | undefined;
+  #onDrain: (() => void) | undefined;
   #hasCancelled = false;
-  #over = false;
+  #isClosed = false;
 
   constructor(api: ApiContext, bodies: BodyEncoder, watches: WatchTable, call: StreamCall) {
     this.#api = api;
     this.#bodies = bodies;
     this.#watches = watches;
     this.#call = call;
-    this.callerNow = api.lastingCallerOf(call);
+    this.callerNow = api.streamCallerOf(call);
     this.#stream = api.handle.openWatchStream(this);
   }
 
   get writable(): boolean {
-    this.#isFull ||= this.#lacksRoom;
+    this.#isFull ||= this.#isConnectionFull;
     return !this.#isFull && !this.#isBusy;
   }
 
   /** The connection, which other streams share. It tells by a drain when to ask again. */
-  get #lacksRoom(): boolean {
-    return !this.#over && this.#call.hasRoom?.() === false;
+  get #isConnectionFull(): boolean {
+    return !this.#isClosed && this.#call.hasRoom?.() === false;
   }
 
   start(): void {
@@ -127,18 +127,18 @@ class WatchCall implements CallerWatchSink {
    * ignores an error there, but would tell its listener of an ordinary end a second time.
    */
   #halfClosed(): void {
-    if (this.#hasCancelled && this.#watches.isEmpty && this.#late === undefined) {
+    if (this.#hasCancelled && this.#watches.isEmpty && this.#deferred === undefined) {
       this.#close();
       this.#call.end(toRpcError(new QuorateError("watchCanceled"), this.#api.logger));
     }
   }
 
   notify(notice: CallerWatchNotice): void {
-    if (this.#over) {
+    if (this.#isClosed) {
       return;
     }
-    if (this.#late !== undefined) {
-      this.#late.push(notice);
+    if (this.#deferred !== undefined) {
+      this.#deferred.push(notice);
       return;
     }
     switch (notice.kind) {
@@ -198,7 +198,7 @@ class WatchCall implements CallerWatchSink {
           this.#stream.requestProgress();
           break;
         case undefined:
-          // etcd passes over a request that it does not know.
+          // etcd ignores a request that it does not know.
           break;
       }
     } catch (error) {
@@ -248,11 +248,11 @@ class WatchCall implements CallerWatchSink {
     const body = this.#bodies.encode(events, revision);
     if (
       body instanceof Promise ||
-      (body.sizeBytes > fragmentedAtOnceBytesMax && this.#isCut(watch, body))
+      (body.sizeBytes > fragmentedAtOnceBytesMax && this.#isFragmented(watch, body))
     ) {
-      this.#late = [];
-      void this.#sendInTurns(watch, body);
-    } else if (this.#isCut(watch, body)) {
+      this.#deferred = [];
+      void this.#sendInChunks(watch, body);
+    } else if (this.#isFragmented(watch, body)) {
       finish(this.#fragments(watch, body));
     } else {
       this.#write([body.header, watch.idField, ...body.parts]);
@@ -260,56 +260,56 @@ class WatchCall implements CallerWatchSink {
   }
 
   /** Meanwhile no request of the client is read, and nothing overtakes the events. */
-  async #sendInTurns(watch: Watch, encoding: Body | Promise<Body>): Promise<void> {
+  async #sendInChunks(watch: Watch, encoding: Body | Promise<Body>): Promise<void> {
     this.#call.pause();
-    await this.#api.turn();
+    await this.#api.yieldToLoop();
     this.#isBusy = true;
     const body = await encoding;
     const responses = this.#responses(watch, body);
-    for (let isDone = false; !this.#over;) {
-      if (this.#lacksRoom) {
+    for (let isDone = false; !this.#isClosed;) {
+      if (this.#isConnectionFull) {
         await new Promise<void>((resolve) => {
-          this.#onRoom = resolve;
+          this.#onDrain = resolve;
         });
       } else if (isDone) {
-        // There is room for what came meanwhile, too.
+        // There is capacity for what came meanwhile, too.
         break;
       } else {
         isDone = responses.next().done === true;
         if (!isDone) {
-          await this.#api.turn();
+          await this.#api.yieldToLoop();
         }
       }
     }
     this.#isBusy = false;
-    const late = this.#late ?? [];
-    this.#late = undefined;
-    for (const notice of late) {
+    const deferred = this.#deferred ?? [];
+    this.#deferred = undefined;
+    for (const notice of deferred) {
       // Where another long one begins, the others wait behind it.
       this.notify(notice);
     }
-    if (this.#late === undefined) {
-      this.#goOn();
+    if (this.#deferred === undefined) {
+      this.#resume();
     }
   }
 
   *#responses(watch: Watch, body: Body): Steps<void> {
-    if (this.#isCut(watch, body)) {
+    if (this.#isFragmented(watch, body)) {
       yield* this.#fragments(watch, body);
     } else {
       this.#write([body.header, watch.idField, ...body.parts]);
     }
   }
 
-  /** Whether the events must come in several responses. */
-  #isCut({ idField, options }: Watch, { events, header, sizeBytes }: Body): boolean {
+  /** Whether the events must be split into several responses. */
+  #isFragmented({ idField, options }: Watch, { events, header, sizeBytes }: Body): boolean {
     const responseBytes = header.length + idField.length + sizeBytes;
     return options.fragment && events.length > 1 && responseBytes >= this.#fragmentSizeBytes();
   }
 
-  /** etcd's cut: the limit on requests with its overhead, by the size of the whole response. */
+  /** As in etcd: the limit on requests with its overhead, by the size of the whole response. */
   #fragmentSizeBytes(): number {
-    return this.#api.requests.requestBytesMax + requestOverheadBytes;
+    return this.#api.admission.requestBytesMax + requestOverheadBytes;
   }
 
   /** The same events in several responses, each below the limit or with one event. */
@@ -334,7 +334,7 @@ class WatchCall implements CallerWatchSink {
   }
 
   #write(parts: readonly Uint8Array[]): void {
-    if (this.#over) {
+    if (this.#isClosed) {
       return;
     }
     if (this.#call.write(parts) && this.#waiting === undefined) {
@@ -344,7 +344,7 @@ class WatchCall implements CallerWatchSink {
     const isEnough =
       this.#waiting >= queuedResponsesMax ||
       this.#call.queuedBytes >= queuedBytesMax ||
-      this.#api.options.buffered?.isAmple === false;
+      !this.#api.admission.memory.buffered.isAmple;
     if (isEnough) {
       this.#isFull = true;
       this.#call.pause();
@@ -353,25 +353,25 @@ class WatchCall implements CallerWatchSink {
 
   #drained(): void {
     this.#waiting = undefined;
-    this.#onRoom?.();
+    this.#onDrain?.();
     if (this.#isFull) {
       this.#isFull = false;
-      this.#goOn();
+      this.#resume();
     }
   }
 
-  /** Takes requests and events again, unless something still stands against it. */
-  #goOn(): void {
-    if (this.writable && this.#late === undefined && !this.#over) {
+  /** Takes requests and events again, unless it is still blocked. */
+  #resume(): void {
+    if (this.writable && this.#deferred === undefined && !this.#isClosed) {
       this.#call.resume();
       this.#stream.resume();
     }
   }
 
   #close(): void {
-    if (!this.#over) {
-      this.#over = true;
-      this.#onRoom?.();
+    if (!this.#isClosed) {
+      this.#isClosed = true;
+      this.#onDrain?.();
       this.#watches.clear();
       this.#stream.close();
     }

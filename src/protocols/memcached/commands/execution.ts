@@ -1,4 +1,4 @@
-// What the commands of Memcached's protocols mean. Every member executes them on the same state,
+// The semantics of Memcached's commands. Every member executes them on the same state,
 // and all keys are strings of one database (`commonDatabase`).
 
 import { emptyBytes, fromUtf8, utf8 } from "../../../base/index.ts";
@@ -131,7 +131,9 @@ function fetch(
   return item;
 }
 
-/** One in the marks is whole. A revision gets the offset, unless it is not known yet. */
+/**
+ * One in the key's metadata is complete. A revision gets the offset, unless it is not known yet.
+ */
 function casOfItem(database: Database, key: Uint8Array, casOffset: number): Cas {
   const cas = database.casOf(key);
   return cas === 0 || database.marksOf(key).cas !== 0 ? cas : Number(cas) + casOffset;

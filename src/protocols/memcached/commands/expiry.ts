@@ -1,4 +1,4 @@
-// How long keys live, as Memcached clients tell it.
+// Converts between Memcached's expiry times and deadlines.
 
 import { type ClockOffset, fromUnixMs } from "../../../state/keyspace/index.ts";
 

@@ -1,5 +1,5 @@
-// A value that finds no room leaves the old one outdated. Memcached deletes that, so that nobody
-// reads it: after a `set` of the text or binary protocol, and after every `ms`.
+// Deletes the old value of a key whose new value was refused, so that nobody reads a stale one.
+// Memcached does that after a `set` of the text or binary protocol, and after every `ms`.
 
 import { MemcachedCommand, MemcachedCommandAction } from "../../../wire/index.ts";
 
@@ -11,7 +11,7 @@ export interface ClientCommand extends MemcachedCommand {
 }
 
 /**
- * What is executed in place of a command that is refused for its size or for lack of room. Unlike
+ * What is executed in place of a command that is refused for its size or for lack of space. Unlike
  * in Memcached, a value stays that the command would not have changed: it may be another's lock.
  */
 export function deletionFor(command: ClientCommand): MemcachedCommand | undefined {

@@ -1,4 +1,4 @@
-// What commands give, before a protocol puts it into words.
+// The results of commands, before the text or binary protocol encodes them.
 
 import type { Cas } from "../../../state/keyspace/index.ts";
 

@@ -10,7 +10,7 @@ import { KeySpace } from "../../../state/keyspace/index.ts";
 import { MemcachedCommandAction, MemcachedTransaction } from "../../../wire/index.ts";
 import { internalError } from "../refusals.ts";
 import { execute } from "./execution.ts";
-import { refusalOf } from "./rights.ts";
+import { refusalOf } from "./permissions.ts";
 import type { Answer } from "./result.ts";
 
 const actionMax = Math.max(...Object.values(MemcachedCommandAction));

@@ -19,7 +19,7 @@ import { refusalOfLogin, statuses } from "../refusals.ts";
 import { type Fields, statistics } from "../session/statistics-report.ts";
 import { version } from "../session/version.ts";
 import { type Repeated, writeAnswer, writeError, writeRefusal } from "./binary-answer.ts";
-import { answerOnly, refusableTurn, type Request, Turn } from "./request.ts";
+import { answerOnly, refusableAction, type Request, Action } from "./request.ts";
 import { textOf } from "./words.ts";
 
 export interface BinaryRequest extends Repeated {
@@ -36,7 +36,7 @@ export interface BinaryCommand {
   /** Undefined where both are right. */
   readonly hasKey: boolean | undefined;
   readonly hasValue: boolean;
-  readonly parse: (request: BinaryRequest) => Request | Turn;
+  readonly parse: (request: BinaryRequest) => Request | Action;
 }
 
 /** Expiry of an INCREMENT that must not make its key. */
@@ -280,7 +280,7 @@ function success(value?: string): BinaryCommand {
 function quit(isQuiet: boolean): BinaryCommand {
   return plain(
     (asked) =>
-      new Turn((session, output) => {
+      new Action((session, output) => {
         if (!isQuiet) {
           writeAnswer(output, asked, statuses.success, {});
         }
@@ -305,7 +305,7 @@ const stats: BinaryCommand = {
   hasKey: undefined,
   hasValue: false,
   parse: (asked) =>
-    refusableTurn(
+    refusableAction(
       async (session, output) => {
         const fields = fieldsOf(await statistics(session, textOf(asked.key).split(" ")));
         if (fields === undefined) {
@@ -326,8 +326,8 @@ const stats: BinaryCommand = {
 
 const mechanisms = plain(
   (asked) =>
-    new Turn(({ member }, output) => {
-      if (member.requests.handle.auth.enabled) {
+    new Action(({ member }, output) => {
+      if (member.admission.handle.auth.enabled) {
         writeAnswer(output, asked, statuses.success, { value: utf8("PLAIN") });
       } else {
         writeError(output, asked, statuses.unknownCommand);
@@ -341,13 +341,13 @@ const logIn: BinaryCommand = {
   hasKey: true,
   hasValue: true,
   parse: (asked) =>
-    new Turn(async (session, output) => {
-      if (!session.member.requests.handle.auth.enabled) {
+    new Action(async (session, output) => {
+      if (!session.member.admission.handle.auth.enabled) {
         writeError(output, asked, statuses.unknownCommand);
         return;
       }
       // As in Memcached, whatever becomes of this login.
-      session.logOut();
+      session.client.login = undefined;
       const [, name, password] = fromUtf8(asked.value).split("\0");
       try {
         if (textOf(asked.key) !== "PLAIN" || name === undefined || password === undefined) {

@@ -9,7 +9,7 @@ import type { Session } from "../session/session.ts";
 import { headerBytes, writeAnswer, writeError, writeRefusal } from "./binary-answer.ts";
 import { binaryCommands, type BinaryRequest, loginOpcodes } from "./binary-commands.ts";
 import type { Input } from "./input.ts";
-import { answerOnly, type Parser, refuseValue, type Request, Turn } from "./request.ts";
+import { answerOnly, type Parser, refuseValue, type Request, Action } from "./request.ts";
 
 const requestMagic = 0x80;
 const keyBytesMax = 250;
@@ -36,15 +36,15 @@ function parseHeader(bytes: Uint8Array): Header {
 }
 
 /** After what cannot be understood nothing that follows can be. */
-function refuseAndEnd(header: Header, status: number): Turn {
-  return new Turn((session, output) => {
+function refuseAndEnd(header: Header, status: number): Action {
+  return new Action((session, output) => {
     writeError(output, header, status);
     session.end();
   });
 }
 
-function deny(header: Header): Turn {
-  return new Turn((session, output) => {
+function deny(header: Header): Action {
+  return new Action((session, output) => {
     writeAnswer(output, header, statuses.authenticationFailed, { value: utf8(protectedModeText) });
     session.end();
   });
@@ -61,14 +61,14 @@ export class BinaryParser implements Parser {
     this.#input = input;
   }
 
-  next(session: Session): Request | Turn | undefined {
+  next(session: Session): Request | Action | undefined {
     if (this.#header === undefined) {
       const bytes = this.#input.take(headerBytes);
       if (bytes === undefined) {
         return undefined;
       }
       if (bytes[0] !== requestMagic) {
-        return new Turn((ended) => ended.end());
+        return new Action((ended) => ended.end());
       }
       const header = parseHeader(bytes);
       const refusal = this.#refusalOf(session, header);
@@ -76,10 +76,11 @@ export class BinaryParser implements Parser {
         return refusal;
       }
       this.#header = header;
-      this.#takesValue = fits(header) && !session.member.buffered.refuses(header.bodyBytes);
+      this.#takesValue =
+        fits(header) && !session.member.admission.memory.buffered.refuses(header.bodyBytes);
     }
     const header = this.#header;
-    if (session.isDenied) {
+    if (session.client.isDenied) {
       return deny(header);
     }
     if (!this.#takesValue) {
@@ -94,12 +95,12 @@ export class BinaryParser implements Parser {
   }
 
   /** Said before the body has come. */
-  #refusalOf(session: Session, header: Header): Request | Turn | undefined {
+  #refusalOf(session: Session, header: Header): Request | Action | undefined {
     const { opcode, keyBytes, extrasBytes, bodyBytes } = header;
     if (keyBytes + extrasBytes > bodyBytes) {
       return refuseAndEnd(header, statuses.unknownCommand);
     }
-    if (!session.isLoggedIn && !loginOpcodes.has(opcode)) {
+    if (!session.client.isLoggedIn && !loginOpcodes.has(opcode)) {
       return refuseAndEnd(header, statuses.authenticationFailed);
     }
     if (keyBytes > keyBytesMax) {
@@ -128,7 +129,7 @@ function fits({ keyBytes, extrasBytes, bodyBytes }: Header): boolean {
   return fitsItem(keyBytes, bodyBytes - keyBytes - extrasBytes);
 }
 
-function parse(header: Header, body: Buffer): Request | Turn {
+function parse(header: Header, body: Buffer): Request | Action {
   const { opcode, opaque, cas, keyBytes, extrasBytes } = header;
   const command = binaryCommands.get(opcode);
   if (command === undefined) {

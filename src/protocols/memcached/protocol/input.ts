@@ -1,4 +1,4 @@
-// The bytes that a client has sent and that are not read yet. What is unfinished is kept in one
+// The input buffer of one connection. What is unfinished is kept in one
 // buffer that grows, so that a value costs the same in however many pieces it arrives.
 
 const lineFeed = 0x0a;
@@ -28,8 +28,8 @@ export class Input {
     return this.#from === this.#to ? undefined : this.#buffer[this.#from];
   }
 
-  /** Keeps `chunk`, which nobody else may change. `isHeldBack`: the rest will not come soon. */
-  feed(chunk: Buffer, isHeldBack = false): void {
+  /** Keeps `chunk`, which nobody else may change. `isQueued`: the rest will not come soon. */
+  feed(chunk: Buffer, isQueued = false): void {
     const skipped = Math.min(this.#skippedBytes, chunk.length);
     this.#skippedBytes -= skipped;
     const rest = skipped === 0 ? chunk : chunk.subarray(skipped);
@@ -42,7 +42,7 @@ export class Input {
     }
     const size = this.sizeBytes + rest.length;
     if (this.#from + size > this.#buffer.length) {
-      const wantedBytes = isHeldBack ? 0 : this.#wantedBytes;
+      const wantedBytes = isQueued ? 0 : this.#wantedBytes;
       // What was given away of the old buffer stays as it is.
       const grown = Buffer.allocUnsafeSlow(Math.max(size, wantedBytes, 2 * this.sizeBytes));
       this.#buffer.copy(grown, 0, this.#from, this.#to);

@@ -1,10 +1,10 @@
-// Lists of all keys, which administration tools ask for. They are sent a part at a time, as fast as
+// Lists of all keys, which administration tools ask for. They are sent in chunks, as fast as
 // the client reads them.
 
 import { itemOverheadBytes } from "../commands/execution.ts";
-import type { StoredItem } from "../data-access.ts";
+import type { StoredItem } from "../executor.ts";
 import type { Session } from "../session/session.ts";
-import { refusableTurn, type Turn, writeRefusalLine } from "./request.ts";
+import { refusableAction, type Action, writeRefusalLine } from "./request.ts";
 
 /** Values are loaded to tell their sizes, so this bounds the memory that a part takes. */
 const partItems = 32;
@@ -51,12 +51,12 @@ export function listKeys(
   describe: Describe,
   limit: number = Number.POSITIVE_INFINITY,
   cursor = 0,
-): Turn {
-  return refusableTurn(async (session, output) => {
+): Action {
+  return refusableAction(async (session, output) => {
     if (cursor === 0) {
-      session.checkRate();
+      session.client.checkRate();
     }
-    const part = await session.member.data.items(session.caller, cursor, partItems);
+    const part = await session.member.executor.items(session.client.caller, cursor, partItems);
     const items = part.items.slice(0, limit);
     for (const item of items) {
       output.bytes(Buffer.from(describe(item, session), "latin1"));

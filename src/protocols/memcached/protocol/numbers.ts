@@ -1,9 +1,9 @@
-// Numbers as clients write them.
+// Parses the numbers of the text protocol.
 
 const zero = 0x30;
 const minus = 0x2d;
 const plus = 0x2b;
-/** So many digits have room in a number. */
+/** So many digits fit into a number. */
 const safeDigits = 15;
 const secondsMax = Math.floor(Number.MAX_SAFE_INTEGER / 1_000);
 

@@ -1,4 +1,4 @@
-// What a parser makes of the bytes of one request.
+// A parsed request, as both parsers give it to the connection.
 
 import type { Output } from "../../../net/listener/index.ts";
 import { type ClientCommand, deletionFor } from "../commands/outdated.ts";
@@ -23,10 +23,10 @@ export interface Request {
 }
 
 /** Resolves with what is to be run next, when the client has read most of the answer so far. */
-type Run = (session: Session, output: Output) => void | Promise<Turn | void>;
+type Run = (session: Session, output: Output) => void | Promise<Action | void>;
 
 /** A request about the connection or the member. It waits until all before it are answered. */
-export class Turn {
+export class Action {
   readonly run: Run;
 
   constructor(run: Run) {
@@ -34,9 +34,12 @@ export class Turn {
   }
 }
 
-/** A turn that the member may refuse or fail at. `refuse` tells the client. */
-export function refusableTurn(run: Run, refuse: (output: Output, refusal: Refusal) => void): Turn {
-  return new Turn(async (session, output) => {
+/** An action that the member may refuse or fail at. `refuse` tells the client. */
+export function refusableAction(
+  run: Run,
+  refuse: (output: Output, refusal: Refusal) => void,
+): Action {
+  return new Action(async (session, output) => {
     try {
       return await run(session, output);
     } catch (error) {
@@ -51,7 +54,7 @@ export function writeRefusalLine(output: Output, { text }: Refusal): void {
 
 export interface Parser {
   /** The next request, if all of it has come. */
-  next(session: Session): Request | Turn | undefined;
+  next(session: Session): Request | Action | undefined;
 }
 
 export function answerOnly(answer: (output: Output) => void): Request {
@@ -63,11 +66,11 @@ export function answerOnly(answer: (output: Output) => void): Request {
  * given the refusal of that, if there is one.
  */
 export function refuseValue(
-  refused: Request | Turn,
+  refused: Request | Action,
   counter: "store_too_large" | "store_no_memory",
   answer: (output: Output, refusal: Refusal | undefined) => void,
 ): Request {
-  const commands = refused instanceof Turn ? [] : refused.commands;
+  const commands = refused instanceof Action ? [] : refused.commands;
   const deletions = commands.flatMap((command) => deletionFor(command) ?? []);
   return {
     commands: deletions,

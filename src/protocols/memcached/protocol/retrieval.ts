@@ -1,5 +1,5 @@
-// `get`, `gets`, `gat` and `gats`, and how their items are told. Very many keys are read and sent a
-// part at a time, so that others have their turn and the answer need not fit into memory.
+// `get`, `gets`, `gat` and `gats`, and the encoding of their items. Very many keys are read and
+// sent in chunks, so that other work can run and the answer need not fit into memory.
 
 import type { Output } from "../../../net/listener/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../../wire/index.ts";

@@ -16,10 +16,10 @@ import { countOf, secondsOf, unsigned64Of } from "./numbers.ts";
 import {
   answerOnly,
   refuseValue,
-  refusableTurn,
+  refusableAction,
   type Request,
   silence,
-  Turn,
+  Action,
   writeRefusalLine,
 } from "./request.ts";
 import { Retrieval } from "./retrieval.ts";
@@ -40,15 +40,15 @@ interface Target {
 /** A request whose value is still to come. */
 export class PendingValue {
   readonly sizeBytes: number;
-  readonly complete: (value: Buffer) => Request | Turn;
-  readonly badChunk: Request | Turn;
+  readonly complete: (value: Buffer) => Request | Action;
+  readonly badChunk: Request | Action;
   readonly #target: Target | undefined;
   readonly #isQuiet: boolean;
 
   constructor(
     sizeBytes: number,
     isQuiet: boolean,
-    complete: (value: Buffer) => Request | Turn,
+    complete: (value: Buffer) => Request | Action,
     target?: Target,
   ) {
     this.sizeBytes = sizeBytes;
@@ -60,10 +60,10 @@ export class PendingValue {
   }
 
   /** Said before the value has come, which is then dropped. */
-  refusalIn({ member }: Session): Request | Turn | undefined {
+  refusalIn({ member }: Session): Request | Action | undefined {
     const target = this.#target;
     const fits = fitsItem(target?.key.length ?? 0, this.sizeBytes);
-    if (fits && !member.buffered.refuses(this.sizeBytes)) {
+    if (fits && !member.admission.memory.buffered.refuses(this.sizeBytes)) {
       return undefined;
     }
     if (!fits && target?.isDoubtful === true) {
@@ -86,7 +86,7 @@ export interface TextCommand {
   /** With the command's name. */
   readonly wordsMin: number;
   readonly wordsMax: number;
-  readonly parse: (words: readonly Buffer[]) => Request | Turn | PendingValue;
+  readonly parse: (words: readonly Buffer[]) => Request | Action | PendingValue;
 }
 
 export function line(text: string): Request {
@@ -99,7 +99,7 @@ const badFormat = line(badFormatText);
 const unknownCommand = line("ERROR");
 
 /** For a line whose value may have any length. What follows must not be taken for commands. */
-export const unknownValue: Turn = new Turn((session, output) => {
+export const unknownValue: Action = new Action((session, output) => {
   output.ascii(badFormatText + lineEnd);
   session.end();
 });
@@ -337,7 +337,7 @@ const slabs: TextCommand = {
       : line("OK"),
 };
 
-function cachedump([, kind, limit]: readonly Buffer[]): Request | Turn {
+function cachedump([, kind, limit]: readonly Buffer[]): Request | Action {
   if (kind === undefined || limit === undefined) {
     return line("CLIENT_ERROR bad command line");
   }
@@ -376,8 +376,8 @@ const stats: TextCommand = {
     args[0] !== undefined && textOf(args[0]) === "cachedump" ? cachedump(args) : report(args),
 };
 
-function report(args: readonly Buffer[]): Turn {
-  return refusableTurn(async (session, output) => {
+function report(args: readonly Buffer[]): Action {
+  return refusableAction(async (session, output) => {
     const fields = await statistics(session, args.map(textOf));
     if (typeof fields === "string") {
       output.ascii(fields + lineEnd);
@@ -390,7 +390,7 @@ function report(args: readonly Buffer[]): Turn {
   }, writeRefusalLine);
 }
 
-function answering(request: Request | Turn): TextCommand {
+function answering(request: Request | Action): TextCommand {
   return { wordsMin: 1, wordsMax: Number.POSITIVE_INFINITY, parse: () => request };
 }
 
@@ -413,7 +413,7 @@ export const textCommands: ReadonlyMap<string, TextCommand> = new Map([
   ["stats", stats],
   ["version", answering(line(`VERSION ${version}`))],
   ["verbosity", verbosity],
-  ["quit", answering(new Turn((session) => session.end()))],
+  ["quit", answering(new Action((session) => session.end()))],
   ["cache_memlimit", accepted(2, 3)],
   ["lru", accepted(2, 24)],
   ["lru_crawler", crawler],

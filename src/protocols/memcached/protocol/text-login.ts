@@ -3,7 +3,7 @@
 
 import { fromUtf8Exactly } from "../../../base/index.ts";
 import { refusalOfLogin } from "../refusals.ts";
-import { answerOnly, Turn, writeRefusalLine } from "./request.ts";
+import { answerOnly, Action, writeRefusalLine } from "./request.ts";
 import { splitLine } from "./words.ts";
 
 export const loginBytesMax = 1_024;
@@ -16,13 +16,13 @@ export const unauthenticated = answerOnly((output) => output.ascii(unauthenticat
  * Clients log in only when they connect. On a connection that stayed open, the values that they go
  * on to store would be taken for names and passwords.
  */
-export const lostLogin: Turn = new Turn((session, output) => {
+export const lostLogin: Action = new Action((session, output) => {
   output.ascii(unauthenticatedLine);
   session.end();
 });
 
-export function logIn(value: Buffer): Turn {
-  return new Turn(async (session, output) => {
+export function logIn(value: Buffer): Action {
+  return new Action(async (session, output) => {
     const [name, password] = splitLine(value);
     if (name === undefined || password === undefined) {
       output.ascii("CLIENT_ERROR bad authentication token format\r\n");

@@ -6,7 +6,7 @@ import type { Session } from "../session/session.ts";
 import type { Input } from "./input.ts";
 import { metaCommands } from "./meta-commands.ts";
 import { countOf } from "./numbers.ts";
-import { answerOnly, type Parser, type Request, Turn } from "./request.ts";
+import { answerOnly, type Parser, type Request, Action } from "./request.ts";
 import { PendingValue, textCommands, type TextCommand } from "./text-commands.ts";
 import { logIn, loginBytesMax, lostLogin, unauthenticated } from "./text-login.ts";
 import { splitLine, textOf } from "./words.ts";
@@ -19,9 +19,9 @@ const getLineBytesMax = 1024 * 1024;
 const lineEndBytes = 2;
 
 const unknownCommand = answerOnly((output) => output.ascii("ERROR\r\n"));
-const endConnection = new Turn((session) => session.end());
+const endConnection = new Action((session) => session.end());
 
-const denial = new Turn((session, output) => {
+const denial = new Action((session, output) => {
   output.ascii(`CLIENT_ERROR ${protectedModeText}\r\n`);
   session.end();
 });
@@ -38,8 +38,8 @@ export class TextParser implements Parser {
     this.#input = input;
   }
 
-  next(session: Session): Request | Turn | undefined {
-    if (session.isDenied) {
+  next(session: Session): Request | Action | undefined {
+    if (session.client.isDenied) {
       return denial;
     }
     if (this.#pending === undefined) {
@@ -47,8 +47,8 @@ export class TextParser implements Parser {
       if (line === undefined) {
         return this.#judgeLength();
       }
-      const { isLoggedIn } = session;
-      if (!isLoggedIn && (this.#wasLoggedIn || session.hasGivenPassword)) {
+      const { isLoggedIn } = session.client;
+      if (!isLoggedIn && (this.#wasLoggedIn || session.client.login !== undefined)) {
         return lostLogin;
       }
       this.#wasLoggedIn = isLoggedIn;
@@ -66,7 +66,7 @@ export class TextParser implements Parser {
     return this.#complete(this.#pending);
   }
 
-  #parse(line: Buffer): Request | Turn | PendingValue {
+  #parse(line: Buffer): Request | Action | PendingValue {
     const words = splitLine(line);
     const [first] = words;
     const command = first === undefined ? undefined : commands.get(textOf(first));
@@ -79,7 +79,7 @@ export class TextParser implements Parser {
   }
 
   /** Name and password come as the value of any key. */
-  #parseLogin(line: Buffer): Request | Turn | PendingValue {
+  #parseLogin(line: Buffer): Request | Action | PendingValue {
     const words = splitLine(line);
     const [name, , , , size] = words;
     const sizeBytes =
@@ -91,7 +91,7 @@ export class TextParser implements Parser {
       : unauthenticated;
   }
 
-  #complete(pending: PendingValue): Request | Turn | undefined {
+  #complete(pending: PendingValue): Request | Action | undefined {
     const { sizeBytes } = pending;
     const data = this.#input.take(sizeBytes + lineEndBytes);
     if (data === undefined) {
@@ -102,7 +102,7 @@ export class TextParser implements Parser {
     return isWhole ? pending.complete(data.subarray(0, sizeBytes)) : pending.badChunk;
   }
 
-  #judgeLength(): Request | Turn | undefined {
+  #judgeLength(): Request | Action | undefined {
     const { sizeBytes } = this.#input;
     if (sizeBytes <= lineBytesMax) {
       return undefined;
@@ -112,7 +112,7 @@ export class TextParser implements Parser {
     }
     return sizeBytes <= getLineBytesMax
       ? undefined
-      : new Turn((session, output) => {
+      : new Action((session, output) => {
           output.ascii("CLIENT_ERROR line is too long\r\n");
           session.end();
         });

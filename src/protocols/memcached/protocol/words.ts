@@ -1,4 +1,4 @@
-// Lines of the text protocol.
+// Splits lines of the text protocol into words.
 
 const blank = 0x20;
 

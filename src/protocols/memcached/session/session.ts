@@ -1,78 +1,35 @@
-// What a connection remembers between its requests.
+// The state of one connection between its requests.
 
 import type { Socket } from "node:net";
-import { type Caller, QuorateError } from "../../../base/index.ts";
+import { ConnectedClient } from "../../../admission/index.ts";
 import { isLocalOrCertified, peerOf } from "../../../net/listener/index.ts";
-import type { Client } from "../../../admission/index.ts";
-import type { MemcachedMember } from "./member.ts";
+import type { MemcachedServices } from "./services.ts";
 
 export class Session {
-  readonly member: MemcachedMember;
+  readonly member: MemcachedServices;
+  readonly client: ConnectedClient;
   /** Ends the connection after the answer that is due. */
   readonly end: () => void;
-  readonly #isLocalOrCertified: boolean;
-  #client: Client;
+  isClosed = false;
 
-  constructor(member: MemcachedMember, socket: Socket, end: () => void) {
+  constructor(member: MemcachedServices, socket: Socket, end: () => void) {
     const { address, certificateCommonName: certificateName } = peerOf(socket);
+    const origin = { address, certificateName, isLocalOrCertified: isLocalOrCertified(socket) };
     this.member = member;
-    this.#client = { address, certificateName };
-    this.#isLocalOrCertified = isLocalOrCertified(socket);
+    this.client = new ConnectedClient(member.admission, origin);
     this.end = end;
-  }
-
-  /** Throws QuorateError when the login is void, as after a change of the password. */
-  get caller(): Caller {
-    return this.member.requests.callers.of(this.#client);
-  }
-
-  /** Whether it has given a right password, be that void by now. */
-  get hasGivenPassword(): boolean {
-    return this.#client.login !== undefined;
-  }
-
-  /** By protected mode. */
-  get isDenied(): boolean {
-    return !this.#isLocalOrCertified && this.member.requests.isProtected;
-  }
-
-  /** Always while authentication is off. */
-  get isLoggedIn(): boolean {
-    if (!this.member.requests.handle.auth.enabled) {
-      return true;
-    }
-    try {
-      return this.caller.user !== "";
-    } catch (error) {
-      if (error instanceof QuorateError) {
-        return false;
-      }
-      throw error;
-    }
-  }
-
-  /** Counts a request. Throws tooManyRequests when the client has none left. */
-  checkRate(): void {
-    const { requests, clock } = this.member;
-    requests.rates?.check(this.#client, clock.monotonicMs());
-  }
-
-  logOut(): void {
-    this.#client = { ...this.#client, login: undefined };
   }
 
   /** Rejects with QuorateError. */
   async logIn(name: string, password: string): Promise<void> {
-    const { member } = this;
-    const { counts } = member.statistics;
-    const { address } = this.#client;
-    counts.auth_cmds++;
+    const { admission, statistics } = this.member;
+    const { address } = this.client;
+    const isWanted = (): boolean => !this.isClosed;
+    statistics.counts.auth_cmds++;
     try {
-      const isWanted = (): boolean => member.sessions.has(this);
-      const login = await member.requests.logins.logIn({ name, password, address, isWanted });
-      this.#client = { ...this.#client, login };
+      this.client.login = await admission.logins.logIn({ name, password, address, isWanted });
     } catch (error) {
-      counts.auth_errors++;
+      statistics.counts.auth_errors++;
       throw error;
     }
   }

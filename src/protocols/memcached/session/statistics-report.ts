@@ -1,20 +1,21 @@
 // STATS: the figures that monitoring reads. What the member does not know is 0, since clients look
 // for the names.
 
+import { permissionsOf } from "../../../admission/index.ts";
 import { permit } from "../../../base/index.ts";
 import { commonDatabase } from "../../../state/keyspace/index.ts";
 import { itemBytesMax } from "../commands/execution.ts";
-import { everything } from "../commands/rights.ts";
+import { everything } from "../commands/permissions.ts";
 import type { Session } from "./session.ts";
 import { version } from "./version.ts";
 
 export type Fields = readonly (readonly [name: string, value: string | number])[];
 
 async function general({ member }: Session): Promise<Fields> {
-  const { clock, data, sessions, sinceMs, statistics: counted } = member;
-  const { limits } = member.requests.handle.dataQuota;
+  const { clock, executor, connectionCount, sinceMs, statistics: counted } = member;
+  const { limits } = member.admission.handle.dataQuota;
   const usage = process.resourceUsage();
-  const items = await data.count();
+  const items = await executor.count();
   return [
     ["pid", process.pid],
     ["uptime", Math.floor((clock.monotonicMs() - sinceMs) / 1_000)],
@@ -24,27 +25,27 @@ async function general({ member }: Session): Promise<Fields> {
     ["rusage_user", (usage.userCPUTime / 1e6).toFixed(6)],
     ["rusage_system", (usage.systemCPUTime / 1e6).toFixed(6)],
     ["max_connections", member.connections.max],
-    ["curr_connections", sessions.size],
+    ["curr_connections", connectionCount],
     ["rejected_connections", member.connections.refused()],
-    ["connection_structures", sessions.size],
+    ["connection_structures", connectionCount],
     ...Object.entries(counted.counts),
     ["limit_maxbytes", limits.bytesMax],
     ["accepting_conns", 1],
     ["listen_disabled_num", 0],
     ["threads", 1],
-    ["bytes", data.sizeInUseBytes],
+    ["bytes", executor.sizeInUseBytes],
     ["curr_items", items],
     ["expired_unfetched", 0],
     ["evicted_unfetched", 0],
-    ["evictions", member.requests.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
+    ["evictions", member.admission.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
     ["reclaimed", 0],
   ];
 }
 
 /** Memory is not divided by sizes, so that all keys count as one of Memcached's slab classes. */
 async function items({ member }: Session): Promise<Fields> {
-  const { data, statistics: counted } = member;
-  const number = await data.count();
+  const { executor, statistics: counted } = member;
+  const number = await executor.count();
   const fields: Fields = [
     ["number", number],
     ["number_hot", 0],
@@ -53,8 +54,8 @@ async function items({ member }: Session): Promise<Fields> {
     ["age_hot", 0],
     ["age_warm", 0],
     ["age", 0],
-    ["mem_requested", data.sizeInUseBytes],
-    ["evicted", member.requests.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
+    ["mem_requested", executor.sizeInUseBytes],
+    ["evicted", member.admission.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
     ["evicted_nonzero", 0],
     ["evicted_time", 0],
     ["outofmemory", counted.counts.store_no_memory],
@@ -71,8 +72,8 @@ async function items({ member }: Session): Promise<Fields> {
 }
 
 async function slabs({ member }: Session): Promise<Fields> {
-  const { data, statistics: counted } = member;
-  const number = await data.count();
+  const { executor, statistics: counted } = member;
+  const number = await executor.count();
   const { get_hits, cmd_set, delete_hits, incr_hits, decr_hits, cas_hits, cas_badval, touch_hits } =
     counted.counts;
   const fields: Fields = [
@@ -97,12 +98,12 @@ async function slabs({ member }: Session): Promise<Fields> {
   return [
     ...(number === 0 ? [] : fields.map(([name, value]) => [`1:${name}`, value] as const)),
     ["active_slabs", number === 0 ? 0 : 1],
-    ["total_malloced", data.sizeInUseBytes],
+    ["total_malloced", executor.sizeInUseBytes],
   ];
 }
 
 function settings({ member }: Session): Fields {
-  const { limits } = member.requests.handle.dataQuota;
+  const { limits } = member.admission.handle.dataQuota;
   return [
     ["maxbytes", limits.bytesMax],
     ["maxconns", member.connections.max],
@@ -111,15 +112,15 @@ function settings({ member }: Session): Fields {
     ["verbosity", 0],
     ["evictions", limits.evictionPolicy === "noeviction" ? "off" : "on"],
     ["cas_enabled", "yes"],
-    ["auth_enabled_sasl", member.requests.handle.auth.enabled ? "yes" : "no"],
+    ["auth_enabled_sasl", member.admission.handle.auth.enabled ? "yes" : "no"],
     ["item_size_max", itemBytesMax],
     ["flush_enabled", "yes"],
   ];
 }
 
-function detail({ member, caller }: Session, argument: string): string {
+function detail({ member, client: { caller } }: Session, argument: string): string {
   const { byPrefix } = member.statistics;
-  const { auth } = member.requests.handle;
+  const { auth } = member.admission.handle;
   switch (argument) {
     case "on":
     case "off":
@@ -127,7 +128,7 @@ function detail({ member, caller }: Session, argument: string): string {
       return "OK";
     case "dump":
       // It shows how the keys of all users begin.
-      permit(auth.checkRead(auth.renewed(caller), everything.key, everything.rangeEnd));
+      permit(permissionsOf(auth, caller).read(everything.key, everything.rangeEnd));
       return byPrefix.report();
     default:
       return "CLIENT_ERROR usage: stats detail on|off|dump";
@@ -139,7 +140,7 @@ export async function statistics(
   session: Session,
   [kind = "", argument = ""]: readonly string[],
 ): Promise<Fields | string> {
-  session.checkRate();
+  session.client.checkRate();
   switch (kind) {
     case "":
       return general(session);

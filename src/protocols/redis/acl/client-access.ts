@@ -1,7 +1,12 @@
 // Who a client is and what it may do: its login, and its permissions by ACL rules or by roles.
 
-import { AclLogin, type Client, type Requests } from "../../../admission/index.ts";
-import { type Caller, QuorateError } from "../../../base/index.ts";
+import {
+  AclLogin,
+  type Admission,
+  type ClientOrigin,
+  ConnectedClient,
+} from "../../../admission/index.ts";
+import type { NodeHandle } from "../../../node/handle.ts";
 import { Acl, aclOf } from "../commands/acl.ts";
 import { rangeOfKey } from "../commands/rights.ts";
 import type { CommandSpec } from "../commands/spec.ts";
@@ -11,52 +16,26 @@ import { rangeOfSubscription } from "./channel-permissions.ts";
 /** The user of a client that has not logged in, and of a password without a name. */
 export const defaultUser = "default";
 
-/** What the connection tells about its client. */
-export interface ClientOrigin {
-  /** As "10.0.0.7:52100". */
-  readonly address: string;
-  readonly isLocalOrCertified: boolean;
-  readonly certificateName: string | undefined;
-}
+export class ClientAccess extends ConnectedClient {
+  readonly #node: Pick<NodeHandle, "auth">;
 
-export class ClientAccess {
-  readonly #admission: Pick<Requests, "callers" | "handle" | "isProtected">;
-  readonly #origin: ClientOrigin;
-  #client: Client;
-
-  constructor(
-    admission: Pick<Requests, "callers" | "handle" | "isProtected">,
-    origin: ClientOrigin,
-  ) {
-    this.#admission = admission;
-    this.#origin = origin;
-    this.#client = this.#stranger();
-  }
-
-  get client(): Client {
-    return this.#client;
-  }
-
-  /** Throws QuorateError when the login is void, as after a change of the password. */
-  get caller(): Caller {
-    const { callers, handle } = this.#admission;
-    return this.#aclLogin()?.callerNow(handle.auth) ?? callers.of(this.#client);
+  constructor(admission: Admission, origin: ClientOrigin) {
+    super(admission, origin);
+    this.#node = admission.handle;
   }
 
   /** The rules of its user, if ACL SETUSER has made that. They hold with authentication off too. */
   get acl(): Acl | undefined {
-    const user = this.#aclLogin()?.user;
+    const user = this.aclLogin?.user;
     if (user === undefined) {
       return undefined;
     }
-    return this.hasLostUser
-      ? new Acl({ user, selectors: [] })
-      : aclOf(this.#admission.handle.auth, user);
+    return this.hasLostUser ? new Acl({ user, selectors: [] }) : aclOf(this.#node.auth, user);
   }
 
   /** Such a user was deleted, or takes no strangers any more. */
   get hasLostUser(): boolean {
-    return this.#aclLogin()?.isVoid(this.#admission.handle.auth) === true;
+    return this.aclLogin?.isVoid(this.#node.auth) === true;
   }
 
   /** Gives `sent` its `recheck`. `permitting` are rules that are known to permit it. */
@@ -66,7 +45,7 @@ export class ClientAccess {
     args: readonly Uint8Array[],
     permitting?: Acl,
   ): T {
-    if (this.#aclLogin() === undefined) {
+    if (this.aclLogin === undefined) {
       return sent;
     }
     let last = permitting;
@@ -79,38 +58,15 @@ export class ClientAccess {
     return Object.assign(sent, { recheck });
   }
 
-  /** By protected mode. */
-  get isDenied(): boolean {
-    return !this.#origin.isLocalOrCertified && this.#admission.isProtected;
-  }
-
-  /** Nobody needs to while authentication is off. */
-  get isLoggedIn(): boolean {
-    if (this.#aclLogin() !== undefined) {
-      return !this.hasLostUser;
-    }
-    if (!this.#admission.handle.auth.enabled) {
-      return true;
-    }
-    try {
-      return this.caller.user !== "";
-    } catch (error) {
-      if (error instanceof QuorateError) {
-        return false;
-      }
-      throw error;
-    }
-  }
-
   /** The name that Redis has for it. */
   get user(): string {
-    const isKnown = this.#admission.handle.auth.enabled && this.isLoggedIn;
-    return this.#aclLogin()?.user ?? (isKnown ? this.caller.user : defaultUser);
+    const isKnown = this.#node.auth.enabled && this.isLoggedIn;
+    return this.aclLogin?.user ?? (isKnown ? this.caller.user : defaultUser);
   }
 
   /** For a command that changes the member or shows other clients: everybody may without users. */
   mayAdminister(command: CommandSpec, args: readonly Uint8Array[]): boolean {
-    const { auth } = this.#admission.handle;
+    const { auth } = this.#node;
     const { isLoggedIn, acl } = this;
     if (acl !== undefined) {
       return acl.missingRight(command, args) === undefined;
@@ -119,7 +75,7 @@ export class ClientAccess {
   }
 
   maySubscribe(kind: SubscriptionKind, name: Uint8Array): boolean {
-    const { auth } = this.#admission.handle;
+    const { auth } = this.#node;
     const { isLoggedIn, acl } = this;
     if (acl !== undefined || !auth.enabled || !isLoggedIn) {
       return acl?.mayHear(name, kind === "patterns") ?? !auth.enabled;
@@ -129,7 +85,7 @@ export class ClientAccess {
   }
 
   mayRead(databaseIndex: number, key: Uint8Array): boolean {
-    const { auth } = this.#admission.handle;
+    const { auth } = this.#node;
     const { isLoggedIn, acl } = this;
     if (acl !== undefined || !auth.enabled || !isLoggedIn) {
       return acl?.mayRead(key) ?? !auth.enabled;
@@ -140,11 +96,11 @@ export class ClientAccess {
 
   /** The patterns or ranges of the keys that it may read, as texts; "all" for any. */
   get readableKeys(): readonly string[] | "all" {
-    const { auth } = this.#admission.handle;
+    const { auth } = this.#node;
     if (!this.isLoggedIn) {
       return [];
     }
-    const selectors = auth.user(this.#aclLogin()?.user ?? "")?.acl?.selectors;
+    const selectors = auth.user(this.aclLogin?.user ?? "")?.acl?.selectors;
     if (selectors !== undefined) {
       const patterns = selectors.flatMap(({ keys }) => keys);
       return patterns.includes("~*") ? "all" : patterns;
@@ -157,35 +113,20 @@ export class ClientAccess {
 
   /** Equal for clients that may read the same keys. */
   get permissionsId(): string {
-    const { enabled, revision } = this.#admission.handle.auth;
+    const { enabled, revision } = this.#node.auth;
     return enabled || this.acl !== undefined ? `${revision} ${this.isLoggedIn} ${this.user}` : "";
   }
 
   /** Its user was deleted. A client of the default user whose password is new may still send it. */
   get isUserDeleted(): boolean {
-    return this.hasLostUser && this.#admission.handle.auth.user(this.user) === undefined;
-  }
-
-  /** Undefined ends a login. */
-  logIn(login: Client["login"]): void {
-    this.#client = { ...this.#stranger(), login };
+    return this.hasLostUser && this.#node.auth.user(this.user) === undefined;
   }
 
   /** Logs a stranger in as the default user, if that is open. Only before a request is checked. */
   admitStranger(): void {
-    const { auth } = this.#admission.handle;
-    if (auth.enabled && this.#client.login === undefined && !this.isLoggedIn) {
-      this.logIn(AclLogin.whileOpen(auth, defaultUser));
+    const { auth } = this.#node;
+    if (auth.enabled && this.login === undefined && !this.isLoggedIn) {
+      this.login = AclLogin.whileOpen(auth, defaultUser);
     }
-  }
-
-  #aclLogin(): AclLogin | undefined {
-    const { login } = this.#client;
-    return login instanceof AclLogin ? login : undefined;
-  }
-
-  #stranger(): Client {
-    const { address, certificateName } = this.#origin;
-    return { address, certificateName };
   }
 }

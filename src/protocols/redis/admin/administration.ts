@@ -1,6 +1,6 @@
 // Changes of the cluster that Redis clients ask for.
 
-import type { RenewedWrites } from "../../../admission/index.ts";
+import type { ReauthorizedWrites } from "../../../admission/index.ts";
 import { type Caller, utf8 } from "../../../base/index.ts";
 import type { CommandResult } from "../../../node/handle.ts";
 import type { CommandSpec } from "../commands/spec.ts";
@@ -13,10 +13,10 @@ import type { Session } from "../session/session.ts";
 export function administer(
   session: Session,
   [command, subcommand]: readonly [CommandSpec, string],
-  renewedWrites: RenewedWrites,
+  reauthorizedWrites: ReauthorizedWrites,
   propose: (caller: Caller) => Promise<CommandResult>,
 ): Promise<CommandResult> {
-  return renewedWrites.run(session.caller, (caller) => {
+  return reauthorizedWrites.run(session.caller, (caller) => {
     const denial = session.access.acl?.denialOf(command, [utf8(subcommand)]);
     return denial === undefined ? propose(caller) : Promise.reject(denial);
   });

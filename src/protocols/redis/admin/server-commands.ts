@@ -29,7 +29,7 @@ async function setSettings(
   args: readonly Uint8Array[],
   services: Context,
 ): Promise<Answer> {
-  const { node, renewedWrites, settings } = services;
+  const { node, reauthorizedWrites, settings } = services;
   if (args.length % 2 !== 0) {
     throw new ErrorReply(syntaxError);
   }
@@ -42,8 +42,11 @@ async function setSettings(
     const checked = settings.check(given);
     const shared = sharedSettings(checked);
     if (shared !== undefined) {
-      const result = await administer(session, [configCommand, "set"], renewedWrites, (caller) =>
-        node.dataQuota.changeSettings(caller, shared),
+      const result = await administer(
+        session,
+        [configCommand, "set"],
+        reauthorizedWrites,
+        (caller) => node.dataQuota.changeSettings(caller, shared),
       );
       if (result.kind === "error") {
         throw new QuorateError(result.code);

@@ -1,7 +1,7 @@
 // The parts that are shared by the Redis clients of a member. They are built in
 // ../create-services.ts, and a command handler takes the ones that it needs.
 
-import type { RenewedWrites, Requests } from "../../../admission/index.ts";
+import type { ReauthorizedWrites, Admission } from "../../../admission/index.ts";
 import type { Clock } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import type { AclLog } from "../acl/acl-log.ts";
@@ -25,8 +25,8 @@ import type { Samples } from "../statistics/samples.ts";
 export interface Services {
   readonly clock: Clock;
   readonly node: NodeHandle;
-  readonly admission: Requests;
-  readonly renewedWrites: RenewedWrites;
+  readonly admission: Admission;
+  readonly reauthorizedWrites: ReauthorizedWrites;
   readonly executor: Executor;
   readonly clients: Clients;
   readonly subscriptions: Subscriptions;

@@ -2,8 +2,8 @@
 // clients has names there: the key `k` of database 0 is "redis/0/k", and the channel `c` of a
 // message is "redis-channel/c".
 
-import { type Caller, concatBytes, emptyBytes, utf8 } from "../../../base/index.ts";
-import type { AuthReader, Rights } from "../../../node/handle.ts";
+import { concatBytes, emptyBytes, utf8 } from "../../../base/index.ts";
+import type { Rights } from "../../../node/handle.ts";
 import type { KeyRange } from "../../../state/mvcc/contract.ts";
 import { type Command, isWrite, type KeyRights } from "./command.ts";
 import { calledCommand, keysOf } from "./spec.ts";
@@ -35,14 +35,6 @@ export function rangesOf(
   const own = calledCommand(command, args).rangesOf?.(databaseIndex, args);
   const reachesAll = command.keyPattern?.(args) !== undefined;
   return own ?? rangesOfKeys(databaseIndex, reachesAll ? [] : keysOf(command, args));
-}
-
-/** As this member knows them now; not for an entry of the log. */
-export function rightsOf(auth: AuthReader, caller: Caller): KeyRights {
-  return {
-    read: (key, rangeEnd) => auth.checkRead(auth.renewed(caller), key, rangeEnd),
-    write: (key, rangeEnd) => auth.checkWrite(auth.renewed(caller), key, rangeEnd),
-  };
 }
 
 /** The first right that the caller lacks for a command. */

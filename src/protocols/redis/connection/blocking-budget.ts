@@ -22,7 +22,7 @@ export function waitWithinBudget(
   const { keys, consumerGroup = "" } = wait;
   const keyBytes = keyOverheadBytes + consumerGroup.length;
   // The arguments stay, each key as a name too, and in its place in the line.
-  const release = admission.state.take(
+  const release = admission.memory.state.take(
     session,
     3 * totalLength(command.args) + keys.length * keyBytes,
   );

@@ -12,6 +12,7 @@ import {
   isLocalOrCertified,
   peerOf,
   PipelinedSocket,
+  type PipelineFlowControl,
   type WatchedSocket,
 } from "../../../net/listener/index.ts";
 import type { Context } from "../admin/command.ts";
@@ -26,7 +27,6 @@ import { watchAbandonment } from "./abandonment.ts";
 import { ScriptCalls } from "../session/command-recorder.ts";
 import { Batch, batchCommandsMax } from "./batch.ts";
 import { BatchAnswers } from "./batch-answers.ts";
-import type { PipelineFlowControl } from "./flow-control.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import { OutgoingReplies } from "./outgoing-replies.ts";
 import type { Link, Session } from "../session/session.ts";

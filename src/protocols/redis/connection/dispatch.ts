@@ -129,7 +129,7 @@ function refusalOf(
   session: Session,
   entry: CommandEntry,
   request: Request,
-  { admission, clock, outage }: Pick<Services, "admission" | "clock" | "outage">,
+  { outage }: Pick<Services, "outage">,
 ): ErrorReply | undefined {
   const { spec, interceptor } = entry;
   const { name, flags, subcommands } = spec;
@@ -168,15 +168,11 @@ function refusalOf(
   if (session.transaction !== undefined && flags.includes("no_multi")) {
     return new ErrorReply("ERR Command not allowed inside a transaction");
   }
-  const { rates } = admission;
-  if (rates !== undefined) {
-    try {
-      rates.check(session.access.client, clock.monotonicMs());
-    } catch {
-      if (!calledCommand(spec, request.args).traits.includes("notRateLimited")) {
-        return tooManyRequests;
-      }
-    }
+  if (
+    !session.access.takeRequest() &&
+    !calledCommand(spec, request.args).traits.includes("notRateLimited")
+  ) {
+    return tooManyRequests;
   }
   return refusalInMode(session, entry, request.args, outage);
 }

@@ -3,13 +3,11 @@
 import { protectedModeText } from "../../../admission/index.ts";
 import { totalLength } from "../../../base/index.ts";
 import {
-  type Admission,
-  bulkBytesMin,
-  BulkWriter,
   largeRequestBytesMin,
-  type LargeRequests,
   mediumRequestBytesMin,
+  type PipelineFlowControl,
   readAheadBytesMin,
+  RequestThrottle,
 } from "../../../net/listener/index.ts";
 import type { Context } from "../admin/command.ts";
 import { changesData } from "../executor/command-kinds.ts";
@@ -17,7 +15,6 @@ import type { DataCommand } from "../executor/contract.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import { ProtocolError, type Request, RequestParser } from "../resp/request-parser.ts";
 import { dispatch } from "./dispatch.ts";
-import type { PipelineFlowControl } from "./flow-control.ts";
 import type { Session } from "../session/session.ts";
 import { Queuing, RateRefusal, Turn } from "./turn.ts";
 
@@ -25,8 +22,6 @@ import { Queuing, RateRefusal, Turn } from "./turn.ts";
 const unknownSizeBytes = 8 * 1024 * 1024;
 /** For the rest of a long pipeline to arrive. Cut short, it might be sent again as a whole. */
 const pipelineGraceMs = 2_000;
-/** A request that waits for the limit on the rate asks again after this. */
-const ratePauseMs = 100;
 
 export class IncomingRequests {
   /** The connection is closed: nothing counts what it holds, so it may not wait. */
@@ -34,14 +29,10 @@ export class IncomingRequests {
   readonly #parser = new RequestParser();
   readonly #session: Session;
   readonly #context: Context;
-  readonly #flow: PipelineFlowControl;
+  readonly #throttle: RequestThrottle;
   readonly #endConnection: () => void;
-  readonly #onAdmitted: () => void;
-  /** Of the large request or transaction that is being read or executed. */
-  #admission: Admission | undefined;
-  /** Otherwise that request is of medium size. */
+  /** Whether the last reservation was for a large request; otherwise it is of medium size. */
   #isLarge = false;
-  #writer: BulkWriter | undefined;
   /** During its last commands, so what follows them may not have been read. */
   #wasThrottled = false;
   /** Waits for the limit on the rate, since a refusal would lose it unnoticed. */
@@ -61,10 +52,9 @@ export class IncomingRequests {
     endConnection: () => void,
     onAdmitted: () => void,
   ) {
-    this.#onAdmitted = onAdmitted;
     this.#session = session;
     this.#context = context;
-    this.#flow = flow;
+    this.#throttle = new RequestThrottle(flow, onAdmitted);
     this.#endConnection = endConnection;
   }
 
@@ -85,36 +75,30 @@ export class IncomingRequests {
 
   /** A large request waits for its turn. */
   get isHeldBack(): boolean {
-    return this.#admission?.isGranted === false;
+    return this.#throttle.isQueued;
   }
 
   /** A large request has its turn, which ends with the first call of `next` after it is whole. */
   get isAdmitted(): boolean {
-    return this.#admission?.isGranted === true;
+    return this.#throttle.isGranted;
   }
 
   /** The client writes much, and waits for its turn to send more. */
   get isThrottled(): boolean {
-    return this.#writer?.isHeldBack === true && !this.isAdmitted;
+    return this.#throttle.isThrottled;
   }
 
   /** For commands that are being executed. */
   countWrites(commands: readonly DataCommand[], replies: unknown): void {
-    if (replies instanceof Promise) {
+    if (replies instanceof Promise && commands.some(changesData)) {
       const sizeBytes = commands.reduce((sum, { args }) => sum + totalLength(args), 0);
-      if (sizeBytes >= bulkBytesMin && commands.some(changesData)) {
-        this.#writer ??= new BulkWriter(this.#onAdmitted);
-        this.#flow.writeBacklog.add(this.#writer, sizeBytes, replies);
-      }
+      this.#throttle.countWrites(sizeBytes, replies);
     }
     this.#wasThrottled = this.isThrottled;
   }
 
   endAdmission(): void {
-    if (this.#admission !== undefined) {
-      this.#queue.release(this.#admission);
-      this.#admission = undefined;
-    }
+    this.#throttle.release();
   }
 
   get unfinishedBytes(): number {
@@ -170,11 +154,7 @@ export class IncomingRequests {
   #delay(request: Request): Turn {
     this.#delayed = request;
     this.endAdmission();
-    const { clock } = this.#context;
-    return new Turn(
-      undefined,
-      () => new Promise((resolve) => clock.after(ratePauseMs, () => resolve(undefined))),
-    );
+    return new Turn(undefined, () => this.#session.access.rateRetry());
   }
 
   /** A subscriber stays until the outage is long, since it would miss messages. */
@@ -223,12 +203,8 @@ export class IncomingRequests {
       : [mediumRequestBytesMin, largeRequestBytesMin];
     const isOneValue = transaction === undefined && length > valueBytesMin;
     const sizeBytes = isOneValue ? length : Math.max(length, assumedBytes);
-    this.#admission = this.#queue.ask(sizeBytes, this.#onAdmitted);
+    this.#throttle.reserve(this.#isLarge ? "largeRequests" : "mediumRequests", sizeBytes);
     return this.#parse();
-  }
-
-  get #queue(): LargeRequests {
-    return this.#isLarge ? this.#flow.largeRequests : this.#flow.mediumRequests;
   }
 
   /** What came before is still executed and answered. */

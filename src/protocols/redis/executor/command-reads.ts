@@ -9,7 +9,7 @@ import { getCommand } from "../commands/strings/strings.ts";
 import type { Reply } from "../resp/reply.ts";
 import { isOfOneKey, isScript } from "./command-kinds.ts";
 import type { DataCommand, OnExecuted } from "./contract.ts";
-import { firstDenialOf } from "./gate.ts";
+import { firstDenialOf } from "./admission-rules.ts";
 import type { ReadOnlyScripts } from "./read-only-scripts.ts";
 import { type Read, type Replies, runAll, type StateReads } from "./state-reads.ts";
 

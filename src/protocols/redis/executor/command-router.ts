@@ -1,32 +1,32 @@
 // Passes a pipeline through admission, and routes it to a local read or to the log.
 
-import type { OnReplies } from "../../../admission/index.ts";
+import type { OnReplies, Refusals } from "../../../admission/index.ts";
 import { type Caller, nobody } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import type { Reply } from "../resp/reply.ts";
+import type { ErrorReply, Reply } from "../resp/reply.ts";
 import type { ChunkedCommands } from "./chunked/chunked-commands.ts";
 import { changesData, isAlwaysRead } from "./command-kinds.ts";
 import type { CommandReads } from "./command-reads.ts";
 import type { CommandWrites } from "./command-writes.ts";
 import type { CommandRunner, DataCommand, OnExecuted } from "./contract.ts";
-import { type Gate, noRefusals, type Refusals, withTransactions } from "./gate.ts";
+import { type CommandAdmission, withTransactions } from "./admission-rules.ts";
 
 export class CommandRouter implements CommandRunner {
   readonly #node: Pick<NodeHandle, "auth">;
-  readonly #gate: Gate;
+  readonly #admission: CommandAdmission;
   readonly #reads: CommandReads;
   readonly #writes: CommandWrites;
   readonly #chunked: ChunkedCommands;
 
   constructor(
     node: Pick<NodeHandle, "auth">,
-    gate: Gate,
+    admission: CommandAdmission,
     reads: CommandReads,
     writes: CommandWrites,
     chunked: ChunkedCommands,
   ) {
     this.#node = node;
-    this.#gate = gate;
+    this.#admission = admission;
     this.#reads = reads;
     this.#writes = writes;
     this.#chunked = chunked;
@@ -46,14 +46,13 @@ export class CommandRouter implements CommandRunner {
     if (!this.#node.auth.enabled && commands.every(isAlwaysRead)) {
       return this.#reads.pipeline(caller, commands, onExecuted, readsMsMax);
     }
-    const refusals = this.#gate.refusalsOf(caller, commands);
-    const wait = this.#gate.waitFor(commands, refusals);
-    if (wait !== undefined) {
-      return wait.then(() => this.run(caller, commands, onExecuted, readsMsMax, onReplies));
+    const verdict = this.#admission.check(caller, commands);
+    if (verdict instanceof Promise) {
+      return verdict.then(() => this.run(caller, commands, onExecuted, readsMsMax, onReplies));
     }
-    if (refusals !== noRefusals) {
-      const all = withTransactions(commands, refusals);
-      return this.#runPermitted(caller, commands, all, onExecuted, readsMsMax);
+    if (verdict !== undefined) {
+      const refusals = withTransactions(commands, verdict);
+      return this.#runPermitted(caller, commands, refusals, onExecuted, readsMsMax);
     }
     return commands.some(changesData)
       ? this.#writes.pipeline(caller, commands, this.#chunked.retry, onExecuted, onReplies)
@@ -64,7 +63,7 @@ export class CommandRouter implements CommandRunner {
   async #runPermitted(
     caller: Caller,
     commands: readonly DataCommand[],
-    refusals: Refusals,
+    refusals: Refusals<ErrorReply>,
     onExecuted: OnExecuted | undefined,
     readsMsMax: number,
   ): Promise<readonly Reply[]> {

@@ -1,6 +1,6 @@
 // Batches the writes of all connections into entries of the log, and returns each its replies.
 
-import { GatheredWrites, type OnReplies } from "../../../admission/index.ts";
+import { WriteBatcher, type OnReplies } from "../../../admission/index.ts";
 import { type Caller, type Clock, PassingMap } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import type { RedisOutcome } from "../commands/transaction.ts";
@@ -26,7 +26,7 @@ interface Observer {
 
 export class CommandWrites {
   readonly #proposer: Proposer;
-  readonly #batcher: GatheredWrites<DataCommand, Reply>;
+  readonly #batcher: WriteBatcher<DataCommand, Reply>;
   readonly #nextTick: () => Promise<void>;
   /** Of the pending writes that have one. */
   readonly #observers = new PassingMap<DataCommand, Observer>();
@@ -43,7 +43,7 @@ export class CommandWrites {
       clock.soon(callback);
       node.operations.expectCommands();
     };
-    this.#batcher = new GatheredWrites(
+    this.#batcher = new WriteBatcher(
       {
         execute: (...entry) => this.#propose(...entry),
         bytesOf: reachOf,

@@ -13,7 +13,7 @@ import { CommandReads } from "./command-reads.ts";
 import { CommandRouter } from "./command-router.ts";
 import { CommandWrites } from "./command-writes.ts";
 import type { CommandRunner, Executor, ExecutorOptions } from "./contract.ts";
-import { Gate } from "./gate.ts";
+import { createCommandAdmission } from "./admission-rules.ts";
 import { keyspaceInfoOf } from "./keyspace-info.ts";
 import { LookupRecorder } from "./lookup-recorder.ts";
 import { Pause } from "./pause.ts";
@@ -54,7 +54,7 @@ export function createExecutor(
       ? ((await proposer.execute(system, { commands: [command] })).replies ?? [])
       : commands.run(system, [command]),
   );
-  const gate = new Gate(node, options);
+  const admission = createCommandAdmission(node, options);
   const lookups = new LookupRecorder(node.keyUsage);
   const answers = new QueryAnswers(requestBytesMax, () => node.status().safeFollowerCount);
   const proposer = new Proposer({
@@ -65,7 +65,6 @@ export function createExecutor(
     memberStart,
     options,
     pause,
-    gate,
     lookups,
     answers,
   });
@@ -75,10 +74,10 @@ export function createExecutor(
   const run: CommandRunner["run"] = (...call) => commands.run(...call);
   const results = new LargeResults({ run }, memberStart, state, requestBytesMax);
   const chunked = new ChunkedCommands(reads, writes, results);
-  const commands: CommandRunner = new CommandRouter(node, gate, reads, writes, chunked);
+  const commands: CommandRunner = new CommandRouter(node, admission, reads, writes, chunked);
   return {
     commands,
-    transactions: new Transactions(node, gate, reads, proposer),
+    transactions: new Transactions(node, admission, reads, proposer),
     changes: changeFeedOf(node.dataChanges),
     keyspace: keyspaceInfoOf(state),
     lookups,

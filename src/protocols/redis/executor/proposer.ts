@@ -1,6 +1,6 @@
 // Sends Redis commands to the log, with all that every member must know to execute them alike.
 
-import { RenewedWrites } from "../../../admission/index.ts";
+import { ReauthorizedWrites } from "../../../admission/index.ts";
 import { type Caller, emptyBytes, isSystem, QuorateError, type Rng } from "../../../base/index.ts";
 import type { ErrorResult, NodeHandle, OperationResult } from "../../../node/handle.ts";
 import { RedisTransaction, type RedisWaiter } from "../../../wire/index.ts";
@@ -11,7 +11,7 @@ import { errorReplyOf } from "../errors.ts";
 import { hasTooManyWords } from "./command-cost.ts";
 import { isJoined, isScript } from "./command-kinds.ts";
 import type { DataCommand, ExecutorOptions, Message } from "./contract.ts";
-import { firstDenialOf, type Gate, noPermission } from "./gate.ts";
+import { firstDenialOf, lacksFollowers, noPermission } from "./admission-rules.ts";
 import type { LookupRecorder } from "./lookup-recorder.ts";
 import type { Pause } from "./pause.ts";
 import type { QueryAnswers } from "./query-answers.ts";
@@ -32,20 +32,19 @@ interface Parts {
   readonly rng: Rng;
   readonly requestBytesMax: number;
   readonly memberStart: () => string;
-  readonly options: Pick<ExecutorOptions, "streamNodeEntries" | "streamNodeBytes">;
+  readonly options: Pick<ExecutorOptions, "followersMin" | "streamNodeEntries" | "streamNodeBytes">;
   readonly pause: Pause;
-  readonly gate: Gate;
   readonly lookups: LookupRecorder;
   readonly answers: QueryAnswers;
 }
 
 export class Proposer {
   readonly #parts: Parts;
-  readonly #renewed: RenewedWrites;
+  readonly #renewed: ReauthorizedWrites;
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#renewed = new RenewedWrites(parts.node);
+    this.#renewed = new ReauthorizedWrites(parts.node);
   }
 
   /** Commands that are executed in one step. */
@@ -145,15 +144,15 @@ export class Proposer {
   }
 
   async #propose(caller: Caller, request: Request, onPart?: OnOutcome): Promise<RedisOutcome> {
-    const { node, requestBytesMax, options, pause, gate, lookups } = this.#parts;
+    const { node, requestBytesMax, options, pause, lookups } = this.#parts;
     const { commands = [], seed = this.#newSeed() } = request;
     if (hasTooManyWords(commands, requestBytesMax)) {
       throw new QuorateError("requestTooLarge");
     }
     const isFull = !node.dataQuota.hasSpaceFor(0) && !node.dataQuota.isFreeingSpace;
     const { streamNodeEntries, streamNodeBytes } = options;
-    const { lacksFollowers } = gate;
-    const own = { seed, isFull, streamNodeEntries, streamNodeBytes, lacksFollowers };
+    const isShort = lacksFollowers(node, options);
+    const own = { seed, isFull, streamNodeEntries, streamNodeBytes, lacksFollowers: isShort };
     const transaction = {
       ...noTransaction,
       ...request,

@@ -1,5 +1,6 @@
 // Executes commands that only read, on the state of this member.
 
+import { permissionsOf } from "../../../admission/index.ts";
 import type { Caller, Rng } from "../../../base/index.ts";
 import { type LargeReplies, noRoomForReply } from "../../../net/listener/index.ts";
 import type { DataRead, KeyRange, NodeHandle } from "../../../node/handle.ts";
@@ -15,7 +16,7 @@ import type { ScriptRuntime } from "../commands/command.ts";
 import { Execution, usualSender } from "../commands/execution.ts";
 import { KeyUses } from "../commands/key-uses.ts";
 import { exhausted } from "../commands/limits.ts";
-import { everything, rangeOfKey, rightsOf } from "../commands/rights.ts";
+import { everything, rangeOfKey } from "../commands/rights.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { sizeOfReply } from "../resp/reply-size.ts";
 import type { DataCommand, ExecutorOptions, OnExecuted, Requester } from "./contract.ts";
@@ -190,7 +191,7 @@ export class StateReads {
     const clockMs = Math.max(nowMs, keySpace.clockMs);
     const limits = {
       clusterLevel: features.level,
-      rights: auth.enabled ? rightsOf(auth, caller) : undefined,
+      rights: auth.enabled ? permissionsOf(auth, caller) : undefined,
       acl: aclOf(auth, caller.user),
       elementsAtOnceMax: isLatest ? this.#options.elementsAtOnceMax : undefined,
     };

@@ -1,10 +1,11 @@
 // Executes WATCH and the data commands of EXEC: in one entry of the log, or as one read.
 
+import { permissionsOf } from "../../../admission/index.ts";
 import { type Caller, isUnavailable, system } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import { type DataReader, KeySpace } from "../../../state/keyspace/index.ts";
 import type { RedisTransaction } from "../../../wire/index.ts";
-import { rangeOfKey, refusalOfMessages, rightsOf } from "../commands/rights.ts";
+import { rangeOfKey, refusalOfMessages } from "../commands/rights.ts";
 import { areUnchanged, lookAt } from "../commands/watching.ts";
 import { abortedBy, abortOf } from "../errors.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -17,7 +18,7 @@ import type {
   TransactionRunner,
   WatchedKey,
 } from "./contract.ts";
-import { type Gate, noPermission } from "./gate.ts";
+import { type CommandAdmission, noPermission } from "./admission-rules.ts";
 import type { Proposer } from "./proposer.ts";
 import { runAll } from "./state-reads.ts";
 
@@ -28,13 +29,13 @@ type Node = Pick<NodeHandle, "auth" | "dataReads">;
 
 export class Transactions implements TransactionRunner {
   readonly #node: Node;
-  readonly #gate: Gate;
+  readonly #admission: CommandAdmission;
   readonly #reads: CommandReads;
   readonly #proposer: Proposer;
 
-  constructor(node: Node, gate: Gate, reads: CommandReads, proposer: Proposer) {
+  constructor(node: Node, admission: CommandAdmission, reads: CommandReads, proposer: Proposer) {
     this.#node = node;
-    this.#gate = gate;
+    this.#admission = admission;
     this.#reads = reads;
     this.#proposer = proposer;
   }
@@ -96,16 +97,15 @@ export class Transactions implements TransactionRunner {
     rest: Pick<RedisTransaction, "watched" | "messages">,
     onExecuted: OnExecuted | undefined,
   ): Promise<readonly Reply[] | undefined> {
-    const refusals = commands.map((command) => this.#gate.refusalOf(caller, command));
-    const wait = this.#gate.waitFor(commands, refusals);
-    if (wait !== undefined) {
-      await wait;
+    const verdict = this.#admission.check(caller, commands);
+    if (verdict instanceof Promise) {
+      await verdict;
       return this.#attempt(caller, commands, rest, onExecuted);
     }
     const { auth } = this.#node;
     const { watched, messages } = rest;
-    const mayPublish = !auth.enabled || !refusalOfMessages(rightsOf(auth, caller), messages);
-    const refusal = mayPublish ? refusals.find((each) => each !== undefined) : noPermission;
+    const mayPublish = !auth.enabled || !refusalOfMessages(permissionsOf(auth, caller), messages);
+    const refusal = mayPublish ? verdict?.find((each) => each !== undefined) : noPermission;
     if (refusal !== undefined) {
       throw abortedBy(refusal);
     }

@@ -3,13 +3,12 @@
 // continues in later ticks of the event loop, and the following ones wait behind it.
 
 import { type Clock, Fifo, type Steps } from "../../../base/index.ts";
+import { budgets, ByteBudget } from "../../../net/listener/index.ts";
 
 /** For each tick of the event loop. */
 const sliceMs = 50;
 /** The end of a tick is awaited only once this much is spent: most ticks spend far less. */
 const unwatchedMs = 5;
-/** Beyond this the member delivers without a break: no message may be left out. */
-export const waitingBytesMax: number = 64 * 1024 * 1024;
 
 interface Delivery {
   readonly steps: Pick<Steps<void>, "next">;
@@ -30,7 +29,8 @@ export class DeliveryQueue {
   readonly #hooks: DeliveryHooks;
   readonly #waiting = new Fifo<Delivery>();
   #last: Delivery | undefined;
-  #waitingBytes = 0;
+  /** When it is full the member delivers without a pause: no message may be left out. */
+  readonly #budget = new ByteBudget(budgets.pendingMessages);
   #spentMs = 0;
   #isScheduled = false;
 
@@ -43,7 +43,7 @@ export class DeliveryQueue {
   add(steps: Delivery["steps"], sizeBytes: number): void {
     this.#last = { steps, sizeBytes };
     this.#waiting.push(this.#last);
-    this.#waitingBytes += sizeBytes;
+    this.#budget.add(sizeBytes);
     this.#run();
   }
 
@@ -77,7 +77,7 @@ export class DeliveryQueue {
 
   /** One delivery is in memory anyway, however large. */
   get #isFull(): boolean {
-    return this.#waitingBytes > waitingBytesMax && this.#waiting.length > 1;
+    return this.#budget.isFull && this.#waiting.length > 1;
   }
 
   readonly #resume = (): void => {
@@ -97,7 +97,7 @@ export class DeliveryQueue {
       this.#hooks.onFault(error);
     }
     this.#waiting.shift();
-    this.#waitingBytes -= delivery.sizeBytes;
+    this.#budget.add(-delivery.sizeBytes);
     this.#last = this.#waiting.length === 0 ? undefined : this.#last;
     delivery.end?.resolve();
   }

@@ -26,7 +26,6 @@ class MemberCounts {
   readonly patterns = new PatternIndex();
 
   readonly #budget: StateBudget;
-  #bytes = 0;
 
   constructor(budget: StateBudget) {
     this.#budget = budget;
@@ -35,18 +34,16 @@ class MemberCounts {
   /** They are replaced or forgotten. */
   close(): void {
     this.timer?.cancel();
-    this.#count(-this.#bytes);
-  }
-
-  #count(bytes: number): void {
-    this.#bytes += bytes;
-    this.#budget.add(this, bytes);
+    this.#budget.discharge(this);
   }
 
   set(kind: SubscriptionKind, name: Uint8Array, count: number): void {
     const text = latin1(name);
     const added = Number(count > 0) - Number(this.counts[kind].has(text));
-    this.#count(added * (kind === "patterns" ? nameBytes(kind, text) : subscriberBytes(text)));
+    this.#budget.charge(
+      this,
+      added * (kind === "patterns" ? nameBytes(kind, text) : subscriberBytes(text)),
+    );
     if (count === 0) {
       this.counts[kind].delete(text);
     } else {

@@ -7,6 +7,7 @@
 
 import type { StateBudget } from "../../../admission/index.ts";
 import { type Clock, type Steps, utf8 } from "../../../base/index.ts";
+import { budgets } from "../../../net/listener/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
 import type { KeyEvent } from "../commands/execution.ts";
@@ -84,7 +85,7 @@ export class Subscriptions {
     this.#node = node;
     this.#budget = state;
     // Outside the budget, so that the memory of other clients disconnects no subscriber.
-    this.#unread = new UnreadMessages(state.bytesMax);
+    this.#unread = new UnreadMessages(state.bytesMax * budgets.unreadMessages.shareOfState);
     this.#fanOut = new FanOut(this.#unread);
     this.#keyspaceEvents = keyspaceEvents;
     this.#deliveries = new DeliveryQueue(clock, {
@@ -116,7 +117,7 @@ export class Subscriptions {
       bytes += topic === undefined ? nameBytes(kind, text) : 0;
       bytes += topic?.subscribers.has(subscriber) === true ? 0 : subscriberBytes(text);
     }
-    return this.#budget.hasRoomFor(subscriber, bytes);
+    return this.#budget.hasCapacityFor(subscriber, bytes);
   }
 
   add(subscriber: Subscriber, kind: SubscriptionKind, name: Uint8Array): void {
@@ -127,7 +128,7 @@ export class Subscriptions {
       const own = new Uint8Array(name);
       topic = { name: own, subscribers: new Set(), chargedTo: subscriber };
       topics.set(text, topic);
-      this.#budget.add(subscriber, nameBytes(kind, text));
+      this.#budget.charge(subscriber, nameBytes(kind, text));
       if (isKeyspaceChannel(own)) {
         this.#keyspaceTopics.add(topic);
       }
@@ -135,7 +136,7 @@ export class Subscriptions {
         this.#indexOf(topic).add(text);
       }
     }
-    this.#budget.add(subscriber, topic.subscribers.has(subscriber) ? 0 : subscriberBytes(text));
+    this.#budget.charge(subscriber, topic.subscribers.has(subscriber) ? 0 : subscriberBytes(text));
     topic.subscribers.add(subscriber);
     subscriber[kind].add(text);
     this.#announcer.changed(kind, text);
@@ -246,15 +247,15 @@ export class Subscriptions {
     const topic = this.#topics[kind].get(text);
     subscriber[kind].delete(text);
     if (topic?.subscribers.delete(subscriber) === true) {
-      this.#budget.add(subscriber, -subscriberBytes(text));
+      this.#budget.charge(subscriber, -subscriberBytes(text));
       this.#announcer.changed(kind, text);
     }
     if (topic?.chargedTo === subscriber) {
-      this.#budget.add(subscriber, -nameBytes(kind, text));
+      this.#budget.charge(subscriber, -nameBytes(kind, text));
       const [successor] = topic.subscribers;
       if (successor !== undefined) {
         topic.chargedTo = successor;
-        this.#budget.add(successor, nameBytes(kind, text));
+        this.#budget.charge(successor, nameBytes(kind, text));
       }
     }
     if (topic?.subscribers.size === 0) {

@@ -2,22 +2,22 @@
 // pattern has its own copy of a message, so a few of these can fill the memory long before anybody
 // has stalled (flow/buffered-total.ts). Those that share a copy count a part of it each.
 
-import { countedBytesMin } from "../../../net/listener/index.ts";
+import { ByteBudget, countedBytesMin } from "../../../net/listener/index.ts";
 import type { PushTarget } from "../resp/push-target.ts";
 
 export type Reader = Pick<PushTarget, "protocolVersion" | "send" | "unsentBytes" | "drop">;
 
 export class UnreadMessages {
-  readonly #bytesMax: number;
-  /** At most: what a subscriber has read is noticed with its next message, or when it matters. */
-  readonly #readers = new Map<Reader, number>();
-  #bytes = 0;
+  /** An upper bound: what a subscriber has read is noticed with its next message, or when full. */
+  readonly #unread: ByteBudget;
+  readonly #readers = new Set<Reader>();
   /** What these hold is free only when they have closed, in a later tick of the event loop. */
-  readonly #dropped = new Map<Reader, number>();
-  #droppedBytes = 0;
+  readonly #closing: ByteBudget;
+  readonly #dropped = new Set<Reader>();
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.#unread = new ByteBudget({ bytesMax });
+    this.#closing = new ByteBudget({ bytesMax });
   }
 
   /** Or disconnects the reader. `sharerCount` readers get this copy. */
@@ -27,15 +27,12 @@ export class UnreadMessages {
     }
     if (reader.unsentBytes + encoded.length <= countedBytesMin) {
       reader.send(encoded);
-    } else if (this.#droppedBytes > this.#bytesMax) {
+    } else if (this.#closing.isFull) {
       this.#drop(reader);
     } else {
       reader.send(encoded);
-      this.#count(
-        reader,
-        (this.#readers.get(reader) ?? 0) + Math.ceil(encoded.length / sharerCount),
-      );
-      if (this.#bytes > this.#bytesMax) {
+      this.#count(reader, Math.ceil(encoded.length / sharerCount));
+      if (this.#unread.isFull) {
         this.#shed();
       }
     }
@@ -43,33 +40,34 @@ export class UnreadMessages {
 
   /** Of a connection that is closed or reset. */
   forget(reader: Reader): void {
-    this.#bytes -= this.#readers.get(reader) ?? 0;
+    this.#unread.discharge(reader);
     this.#readers.delete(reader);
-    this.#droppedBytes -= this.#dropped.get(reader) ?? 0;
+    this.#closing.discharge(reader);
     this.#dropped.delete(reader);
   }
 
-  #count(reader: Reader, bytesMax: number): void {
-    const bytes = Math.min(bytesMax, reader.unsentBytes);
-    this.#bytes += bytes - (this.#readers.get(reader) ?? 0);
-    this.#readers.set(reader, bytes);
+  #count(reader: Reader, addedBytes: number): void {
+    const unread = this.#unread;
+    unread.charge(reader, Math.min(addedBytes, reader.unsentBytes - unread.bytesOf(reader)));
+    this.#readers.add(reader);
   }
 
   /** Disconnects those that hold most, until a quarter is free. */
   #shed(): void {
-    this.#readers.forEach((bytes, reader) => this.#count(reader, bytes));
-    for (const [reader] of [...this.#readers].sort(([, a], [, b]) => b - a)) {
-      if (this.#bytes > this.#bytesMax * 0.75) {
+    const unread = this.#unread;
+    this.#readers.forEach((reader) => this.#count(reader, 0));
+    for (const reader of [...this.#readers].sort((a, b) => unread.bytesOf(b) - unread.bytesOf(a))) {
+      if (unread.bytes > unread.bytesMax * 0.75) {
         this.#drop(reader);
       }
     }
   }
 
   #drop(reader: Reader): void {
-    const bytes = this.#readers.get(reader) ?? 0;
+    const bytes = this.#unread.bytesOf(reader);
     this.forget(reader);
-    this.#dropped.set(reader, bytes);
-    this.#droppedBytes += bytes;
+    this.#dropped.add(reader);
+    this.#closing.charge(reader, bytes);
     reader.drop("it has unread messages while the memory for these is full");
   }
 }

@@ -1,6 +1,6 @@
 // The Redis clients of this member: opens their sessions, and releases what these hold.
 
-import type { Requests } from "../../../admission/index.ts";
+import type { Admission } from "../../../admission/index.ts";
 import type { MemberId } from "../../../base/index.ts";
 import { ClientAccess } from "../acl/client-access.ts";
 import type { Monitors } from "./monitors.ts";
@@ -18,7 +18,7 @@ const idPrefixes = 1_000_000n;
 export const idsPerPrefix = 1_000_000_000;
 
 interface Parts {
-  readonly admission: Requests;
+  readonly admission: Admission;
   readonly watches: WatchRegistry;
   readonly subscriptions: Pick<Subscriptions, "disconnectAll" | "forget">;
   readonly blocked: Pick<BlockedClients, "has" | "lose" | "unblock">;

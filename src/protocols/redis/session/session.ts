@@ -1,7 +1,8 @@
 // The state of one client between its commands.
 
+import type { ClientOrigin } from "../../../admission/index.ts";
 import type { Caller } from "../../../base/index.ts";
-import type { ClientAccess, ClientOrigin } from "../acl/client-access.ts";
+import type { ClientAccess } from "../acl/client-access.ts";
 import type { CommandSpec } from "../commands/spec.ts";
 import type { Requester } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
@@ -101,7 +102,7 @@ export class Session {
   /** Restores the defaults of a new connection. */
   reset(): void {
     this.endTracking();
-    this.access.logIn(undefined);
+    this.access.login = undefined;
     this.link.protocolVersion = 2;
     this.databaseIndex = 0;
     this.name = "";

@@ -4,8 +4,9 @@
 // be made and deleted again. So the member hears of all keys that are made, and notes those that a
 // client has found missing.
 
-import type { StateBudget, StateOwner } from "../../../admission/index.ts";
+import type { StateBudget } from "../../../admission/index.ts";
 import { totalLength } from "../../../base/index.ts";
+import type { BudgetOwner } from "../../../net/listener/index.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
 import type { ChangeFeed, Changes, WatchedKey } from "../executor/contract.ts";
 import { NameMap } from "../name-map.ts";
@@ -47,7 +48,7 @@ export class WatchRegistry {
     });
   }
 
-  open(owner: StateOwner): WatchedKeys {
+  open(owner: BudgetOwner): WatchedKeys {
     return new WatchedKeys(this.#missing, this.#swaps, this.#budget, owner);
   }
 }
@@ -99,7 +100,7 @@ export class WatchedKeys {
   readonly #missing: MissingKeys;
   readonly #swaps: DatabaseSwaps;
   readonly #budget: StateBudget;
-  readonly #owner: StateOwner;
+  readonly #owner: BudgetOwner;
   /** For each database with watched keys, the number of swaps at the first look. */
   readonly #swapCounts = new Map<number, number>();
   readonly #seen = new Map<string, WatchedKey>();
@@ -111,7 +112,7 @@ export class WatchedKeys {
   /** The client may have sent EXEC before it reads the refusal. */
   #hasRefused = false;
 
-  constructor(missing: MissingKeys, swaps: DatabaseSwaps, budget: StateBudget, owner: StateOwner) {
+  constructor(missing: MissingKeys, swaps: DatabaseSwaps, budget: StateBudget, owner: BudgetOwner) {
     this.#budget = budget;
     this.#owner = owner;
     this.#missing = missing;
@@ -187,7 +188,7 @@ export class WatchedKeys {
     const addedBytes = 2 * totalLength([...unseen.values()]) + unseen.size * keyOverheadBytes;
     if (
       this.#memoryBytes + addedBytes > memoryBytesMax ||
-      !this.#budget.hasRoomFor(this.#owner, addedBytes)
+      !this.#budget.hasCapacityFor(this.#owner, addedBytes)
     ) {
       this.#hasRefused = true;
       throw new ErrorReply("ERR too many watched keys");
@@ -214,7 +215,7 @@ export class WatchedKeys {
 
   #count(bytes: number): void {
     this.#memoryBytes += bytes;
-    this.#budget.add(this.#owner, bytes);
+    this.#budget.charge(this.#owner, bytes);
   }
 
   #see(key: WatchedKey): void {

@@ -37,7 +37,7 @@ interface Owner extends Receiver {
 interface Parts {
   readonly tracking: Tracking;
   readonly clients: { get(id: number): Receiver | undefined };
-  readonly budget: Pick<StateBudget, "add">;
+  readonly budget: Pick<StateBudget, "charge">;
   readonly clock: Pick<Clock, "soon">;
 }
 
@@ -115,7 +115,7 @@ export class TrackedClient implements CachingClient {
 
   addPrefix(prefix: string): void {
     if (!this.prefixes.has(prefix)) {
-      this.#parts.budget.add(this.#owner, prefixBytes(prefix));
+      this.#parts.budget.charge(this.#owner, prefixBytes(prefix));
     }
     this.prefixes.add(prefix);
     this.#tracking.addPrefix(prefix, this);
@@ -126,7 +126,7 @@ export class TrackedClient implements CachingClient {
     this.end();
     this.#isClosed = true;
     for (const prefix of this.prefixes) {
-      this.#parts.budget.add(this.#owner, -prefixBytes(prefix));
+      this.#parts.budget.charge(this.#owner, -prefixBytes(prefix));
       this.#tracking.removePrefix(prefix, this);
     }
     this.#tracking.leave(this);

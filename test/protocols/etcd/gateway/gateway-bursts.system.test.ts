@@ -9,7 +9,7 @@ import { setImmediate } from "node:timers/promises";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { must, silentLogger } from "../../../../src/base/index.ts";
 import type { StreamCall, StreamHandler, UnaryHandler } from "../../../../src/net/http2/index.ts";
-import { createHttpDoor } from "../../../../src/server/http/routes.ts";
+import { createHttpFrontEnd } from "../../../../src/server/http/routes.ts";
 import type { BufferedTotal } from "../../../../src/net/listener/index.ts";
 import { Event, KeyValue, RangeResponse, WatchResponse } from "../../../../src/wire/index.ts";
 import { makeWorld } from "../harness.ts";
@@ -41,7 +41,7 @@ beforeEach(async () => {
     { name: "etcdserverpb.Watch", methods: { Watch: { kind: "stream", handle: watch } } },
   ] as const;
   ({ buffered } = memory);
-  const door = createHttpDoor({
+  const door = createHttpFrontEnd({
     handle,
     metrics,
     logger: silentLogger,

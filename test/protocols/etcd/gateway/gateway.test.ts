@@ -11,14 +11,14 @@ import {
   utf8,
 } from "../../../../src/base/index.ts";
 import { gatewayRoutes } from "../../../../src/protocols/etcd/gateway/gateway-routes.ts";
-import { createHttpDoor, type HttpDoor } from "../../../../src/server/http/routes.ts";
+import { createHttpFrontEnd, type HttpFrontEnd } from "../../../../src/server/http/routes.ts";
 import { serviceDescriptors } from "../../../../src/wire/index.ts";
 import { clusterId, memberId } from "../fake-node.ts";
 import { makeWorld, type World } from "../harness.ts";
 import { replyMemory } from "./gateway-support.ts";
 
 let world: World;
-let door: HttpDoor;
+let door: HttpFrontEnd;
 let port: Server;
 let base: string;
 let ended: [string, GrpcStatus][];
@@ -26,7 +26,7 @@ let ended: [string, GrpcStatus][];
 beforeEach(async () => {
   world = makeWorld();
   ended = [];
-  door = createHttpDoor({
+  door = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,

@@ -4,7 +4,7 @@
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type GrpcStatus, QuorateError, silentLogger, utf8 } from "../../../../src/base/index.ts";
-import { createHttpDoor, type HttpDoor } from "../../../../src/server/http/routes.ts";
+import { createHttpFrontEnd, type HttpFrontEnd } from "../../../../src/server/http/routes.ts";
 import { makeWorld, type World } from "../harness.ts";
 import { until } from "../../../net/http2/harness.ts";
 import { clientFrame, opcode, WebSocketClient } from "./websocket-client.ts";
@@ -13,7 +13,7 @@ import { replyMemory } from "./gateway-support.ts";
 const bodyBytesMax = 100_000;
 
 let world: World;
-let door: HttpDoor;
+let door: HttpFrontEnd;
 let port: Server;
 let portNumber: number;
 let ended: [string, GrpcStatus][];
@@ -23,7 +23,7 @@ beforeEach(async () => {
   world = makeWorld();
   ended = [];
   clients = [];
-  door = createHttpDoor({
+  door = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,

@@ -3,7 +3,7 @@
 import { Cluster, Redis } from "ioredis";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../../../src/base/index.ts";
-import { WriteBacklog } from "../../../../src/net/listener/index.ts";
+import { budgets, RequestThrottle } from "../../../../src/net/listener/index.ts";
 import { Outage } from "../../../../src/protocols/redis/session/outage.ts";
 import { startTestCluster } from "../../../../src/testing/index.ts";
 import { connectTo, portOf } from "../../../admission/secured-cluster.ts";
@@ -84,17 +84,22 @@ it("closes a connection after a timeout, when all is answered and nothing would 
 }, 60_000);
 
 it("answers the whole pipeline of a client that was not read for a backlog", async () => {
-  const isFull = vi.spyOn(WriteBacklog.prototype, "isFull", "get").mockReturnValue(true);
-  onTestFinished(() => isFull.mockRestore());
-  const add = vi.spyOn(WriteBacklog.prototype, "add");
+  const count: RequestThrottle["countWrites"] = Reflect.get(
+    RequestThrottle.prototype,
+    "countWrites",
+  );
+  const add = vi.spyOn(RequestThrottle.prototype, "countWrites");
   onTestFinished(() => add.mockRestore());
+  add.mockImplementation(function (this: RequestThrottle, sizeBytes, answered) {
+    count.call(this, sizeBytes > 10_000 ? budgets.writeBacklog.bytesMax : sizeBytes, answered);
+  });
   await using cluster = await startTestCluster(3, steady);
   const leader = await cluster.leader();
   const client = await connectTo(leader);
   await client.send("SET k 1");
   await cluster.isolate(leader);
   const first = client.send(["SET", "k", "x".repeat(20_000)]);
-  await expect.poll(() => add).toHaveBeenCalled();
+  await expect.poll(() => add).toHaveBeenCalledTimes(2);
   const unread = Promise.race([client.send("INCR n"), client.closed]);
   expect(await Promise.all([first, unread])).toEqual([expect.stringMatching(/timed/), clusterDown]);
 }, 60_000);

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { must, nobody, utf8 } from "../../../../src/base/index.ts";
-import { MemberData as MemcachedData } from "../../../../src/protocols/memcached/member-data.ts";
+import { MemcachedExecutor } from "../../../../src/protocols/memcached/executor.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../../../src/wire/index.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
@@ -56,7 +56,7 @@ test("and so is a Memcached client", async () => {
   const action = MemcachedCommandAction.SET;
   const set = MemcachedCommand.create({ action, key: utf8("new"), value: utf8(value) });
   const answers = await redis.on(follower, () =>
-    new MemcachedData(must(follower.node), must(follower.process).clock).run(nobody, [set]),
+    new MemcachedExecutor(must(follower.node), must(follower.process).clock).run(nobody, [set]),
   );
   expect(answers).toMatchObject([{ text: expect.stringMatching(/^SERVER_ERROR .*timed out/) }]);
 });

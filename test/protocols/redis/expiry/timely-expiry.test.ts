@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
 import { Item } from "../../../../src/protocols/memcached/commands/result.ts";
-import { MemberData as MemcachedData } from "../../../../src/protocols/memcached/member-data.ts";
+import { MemcachedExecutor } from "../../../../src/protocols/memcached/executor.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../../../src/wire/index.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
@@ -100,7 +100,7 @@ describe.each([
     const { redis, cluster, member, passing } = await start();
     const { GET, SET, FLUSH } = MemcachedCommandAction;
     const run = async (on: SimMember, command: Partial<MemcachedCommand>) => {
-      const data = new MemcachedData(on.node as never, (on.process as SimProcess).clock);
+      const data = new MemcachedExecutor(on.node as never, (on.process as SimProcess).clock);
       const sent = MemcachedCommand.create({ key: utf8("k"), ...command });
       return (await redis.on(on, () => data.run(nobody, [sent])))[0];
     };

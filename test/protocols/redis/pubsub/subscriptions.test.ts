@@ -1,9 +1,9 @@
 import { expect, it, vi } from "vitest";
 import { StateBudget } from "../../../../src/admission/index.ts";
 import { utf8 } from "../../../../src/base/index.ts";
+import { budgets } from "../../../../src/net/listener/index.ts";
 import { realClock } from "../../../../src/node/index.ts";
 import type { Changes } from "../../../../src/protocols/redis/executor/contract.ts";
-import { waitingBytesMax } from "../../../../src/protocols/redis/pubsub/delivery-queue.ts";
 import {
   type Subscriber,
   Subscriptions,
@@ -121,7 +121,7 @@ it("lets only so much wait to be delivered, and leaves nothing out", () => {
   const sizeBytes = 16 * 1024;
   for (let published = 1_000; published <= 8_000; published += 1_000) {
     publish(1_000, sizeBytes);
-    expect((published - heard.length) * sizeBytes).toBeLessThan(waitingBytesMax);
+    expect((published - heard.length) * sizeBytes).toBeLessThan(budgets.pendingMessages.bytesMax);
   }
   expect(heard).toEqual([...heard.keys()]);
 });

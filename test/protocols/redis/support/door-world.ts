@@ -14,7 +14,7 @@ import {
   type UnreadLimits,
 } from "../../../../src/net/listener/index.ts";
 import { RedisDoor } from "../../../../src/protocols/redis/index.ts";
-import { Requests } from "../../../../src/admission/index.ts";
+import { Admission } from "../../../../src/admission/index.ts";
 import { memberId } from "../../etcd/fake-node.ts";
 import { noDataOf } from "../../etcd/no-data.ts";
 import { MemoryData } from "./memory-data.ts";
@@ -110,12 +110,17 @@ export class DoorWorld implements AsyncDisposable {
   readonly data = new MemoryData();
   readonly port: number;
   readonly #clientPort: ClientPort;
-  readonly #requests: Requests;
+  readonly #admission: Admission;
 
-  private constructor(data: MemoryData, clientPort: ClientPort, requests: Requests, port: number) {
+  private constructor(
+    data: MemoryData,
+    clientPort: ClientPort,
+    admission: Admission,
+    port: number,
+  ) {
     this.data = data;
     this.#clientPort = clientPort;
-    this.#requests = requests;
+    this.#admission = admission;
     this.port = port;
   }
 
@@ -126,7 +131,8 @@ export class DoorWorld implements AsyncDisposable {
     stateBytesMax?: number,
   ): Promise<DoorWorld> {
     const data = new MemoryData();
-    const requests = new Requests({
+    const admission = new Admission({
+      registry: new MetricsRegistry(),
       handle: member,
       clock: realClock,
       logger: silentLogger,
@@ -137,7 +143,7 @@ export class DoorWorld implements AsyncDisposable {
     const connections = { max: clientPortLimits.connectionsMax, refused: () => 0 };
     const parts = {
       executor: data,
-      admission: requests,
+      admission,
       clock: realClock,
       registry,
       connections,
@@ -156,12 +162,12 @@ export class DoorWorld implements AsyncDisposable {
       tls: false,
       only: new RedisDoor(parts),
     });
-    return new DoorWorld(data, clientPort, requests, port);
+    return new DoorWorld(data, clientPort, admission, port);
   }
 
   /** What its connections keep. */
   get stateBytes(): number {
-    return this.#requests.state.bytes;
+    return this.#admission.memory.state.bytes;
   }
 
   connect(): RawClient {
@@ -170,6 +176,6 @@ export class DoorWorld implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#clientPort.close(100);
-    this.#requests.close();
+    this.#admission.close();
   }
 }

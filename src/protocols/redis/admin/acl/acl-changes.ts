@@ -54,9 +54,9 @@ export async function setUser(
   {
     commands,
     node,
-    renewedWrites,
+    reauthorizedWrites,
     settings,
-  }: Pick<Context, "commands" | "node" | "renewedWrites" | "settings">,
+  }: Pick<Context, "commands" | "node" | "reauthorizedWrites" | "settings">,
 ): Promise<Answer> {
   const name = parseName(args[0] as Uint8Array);
   const modifiers = parseModifiers(args.slice(1), commands.specs);
@@ -74,7 +74,7 @@ export async function setUser(
   const result = await administer(
     session,
     [commands.named("acl"), "setuser"],
-    renewedWrites,
+    reauthorizedWrites,
     (caller) => node.propose("aclChange", change, caller),
   );
   checkOwner(result);
@@ -88,7 +88,7 @@ export async function setUser(
 export async function deleteUsers(
   session: Session,
   args: readonly Uint8Array[],
-  { commands, node, renewedWrites }: Pick<Context, "commands" | "node" | "renewedWrites">,
+  { commands, node, reauthorizedWrites }: Pick<Context, "commands" | "node" | "reauthorizedWrites">,
 ): Promise<Answer> {
   const names = args.filter((name) => isUtf8(name)).map((name) => fromUtf8Exactly(name));
   if (names.includes(defaultUser)) {
@@ -97,7 +97,7 @@ export async function deleteUsers(
   const result = await administer(
     session,
     [commands.named("acl"), "deluser"],
-    renewedWrites,
+    reauthorizedWrites,
     (caller) => node.propose("aclDeletion", AclDeletion.encode({ names }), caller),
   );
   checkOwner(result);

@@ -1,12 +1,13 @@
 // Names what a user with roles lacks for a command, for ACL DRYRUN and ACL LOG. It denies nothing
 // itself: rights are checked where commands are executed.
 
+import { permissionsOf } from "../../../../admission/index.ts";
 import { type Caller, utf8 } from "../../../../base/index.ts";
 import type { AuthReader } from "../../../../node/handle.ts";
 import { rangeOfSubscription } from "../../acl/channel-permissions.ts";
 import type { MissingRight } from "../../commands/acl-denial.ts";
 import { isWrite } from "../../commands/command.ts";
-import { rangeOfKey, refusalOf, refusalOfMessages, rightsOf } from "../../commands/rights.ts";
+import { rangeOfKey, refusalOf, refusalOfMessages } from "../../commands/rights.ts";
 import { calledCommand, channelsOf, keysOf } from "../../commands/spec.ts";
 import type { CommandEntry } from "../command.ts";
 
@@ -22,7 +23,7 @@ export function missingRight(
     return undefined;
   }
   const { spec, onData } = entry;
-  const rights = rightsOf(auth, caller);
+  const rights = permissionsOf(auth, caller);
   const deniedKey = (keys: readonly Uint8Array[], writes: boolean): MissingRight | undefined =>
     firstDenied("key", keys, (each) => {
       const { key, rangeEnd } = rangeOfKey(databaseIndex, each);

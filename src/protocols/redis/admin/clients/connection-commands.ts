@@ -30,14 +30,14 @@ async function logIn(
   const { handle, logins } = admission;
   if (!handle.auth.enabled && name === defaultUser) {
     // As Redis where the default user has no password: any one is right.
-    session.access.logIn(undefined);
+    session.access.login = undefined;
     return;
   }
   try {
     const { address } = session.link;
     const isWanted = () => clients.get(session.id) !== undefined;
     const attempt = { name, password: fromUtf8Exactly(password), address, isWanted };
-    session.access.logIn(await logins.logInToRedis(attempt, passwordHashOf(password)));
+    session.access.login = await logins.logInToRedis(attempt, passwordHashOf(password));
   } catch (error) {
     const code = error instanceof QuorateError ? error.code : undefined;
     throw code === "userEmpty" || code === "authNotEnabled" ? new ErrorReply(wrongPassword) : error;

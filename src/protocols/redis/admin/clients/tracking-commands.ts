@@ -126,10 +126,10 @@ function track(
   checkOptions({ ...options, prefixes }, tracked?.options);
   checkPrefixes(prefixes, tracked?.prefixes ?? new Set());
   const addedBytes = prefixes.reduce((sum, prefix) => sum + prefixBytes(prefix), 0);
-  if (!admission.state.hasRoomFor(session, addedBytes)) {
+  if (!admission.memory.state.hasCapacityFor(session, addedBytes)) {
     throw new ErrorReply("ERR this member has no memory for further prefixes");
   }
-  const parts = { tracking, clients, budget: admission.state, clock };
+  const parts = { tracking, clients, budget: admission.memory.state, clock };
   session.tracked = tracked ?? new TrackedClient(session, parts, options);
   session.tracked.options = options;
   session.tracked.isRedirectBroken = false;

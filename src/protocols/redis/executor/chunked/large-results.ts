@@ -16,7 +16,7 @@ import { rangesOf } from "../../commands/rights.ts";
 import { errorReplyOf } from "../../errors.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import type { CommandRunner, DataCommand, OnExecuted } from "../contract.ts";
-import { firstDenialOf } from "../gate.ts";
+import { firstDenialOf } from "../admission-rules.ts";
 import type { Read, StateReads } from "../state-reads.ts";
 import { type Run, runCalls } from "./calls.ts";
 import { partsOf } from "./result-rows.ts";
