@@ -24,7 +24,12 @@ export class ClientMemory {
       "Watches, subscriptions, waits and open streams of all clients.",
     );
     registry.onCollect(() => kept.set(state.bytes));
-    registry.gauge("quorate_client_state_limit_bytes", "What these may take.").set(state.bytesMax);
+    registry
+      .gauge(
+        "quorate_client_state_limit_bytes",
+        "Memory limit for the watches, subscriptions and streams of all clients.",
+      )
+      .set(state.bytesMax);
     const held = registry.gauge(
       "quorate_client_buffer_bytes",
       "Unread replies and unfinished requests of all clients.",

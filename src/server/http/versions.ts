@@ -23,7 +23,9 @@ export function versionReply({
 
 export function registerVersions(registry: MetricsRegistry, versions: HttpVersions): void {
   registry
-    .gaugeFamily("etcd_server_version", "The version this server passes for.", ["server_version"])
+    .gaugeFamily("etcd_server_version", "The etcd version that this server reports.", [
+      "server_version",
+    ])
     .with(versions.etcdServer)
     .set(1);
   registry

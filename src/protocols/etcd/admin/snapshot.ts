@@ -20,7 +20,7 @@ const blobBytes = 32 * 1024;
 /** Read from the file at a time. */
 const readBytes = 16 * blobBytes;
 
-/** Backups being made or sent at a time; further ones wait. */
+/** @limit all: Backups that a member makes at once. Further ones wait. */
 export const backupsMax = 4;
 
 export function snapshot(api: ApiContext, limiter: CallLimiter, call: StreamCall): Promise<void> {

@@ -31,7 +31,10 @@ import { leaseCostBytes } from "./quota-cost.ts";
 
 /** Renewals of one stream under way; beyond it the client is asked to wait. */
 const renewalsMax = 256;
-/** Leases live in memory on every member. Clients need one each, or few. */
+/**
+ * Leases live in memory on every member. Clients need one each, or few.
+ * @limit etcd: Leases in a cluster. `RESOURCE_EXHAUSTED`.
+ */
 const leasesMaxDefault = 500_000;
 /** Leases of a list that are encoded, or checked, in one chunk. */
 const leasesPerChunk = 4_096;
