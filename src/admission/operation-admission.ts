@@ -6,9 +6,9 @@
 // would fail out of the log, and gives each operation of a batch a refusal of its own.
 
 import type { Caller } from "../base/index.ts";
-import type { AuthReader, DataQuota, NodeHandle, Rights } from "../node/handle.ts";
+import type { AuthReader, DataQuota, NodeHandle, PermissionChecker } from "../node/handle.ts";
 
-export type KeyPermissions = Pick<Rights, "read" | "write">;
+export type KeyPermissions = Pick<PermissionChecker, "read" | "write">;
 
 /** As this member knows them now; not for an entry of the log. */
 export function permissionsOf(auth: AuthReader, caller: Caller): KeyPermissions {

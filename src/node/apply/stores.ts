@@ -11,7 +11,7 @@ export class Stores {
   readonly #main: Store;
   readonly #data: ValueStore;
   readonly #memoryBudgetBytes: number;
-  /** Whether the checkpoint under way has something of the data store. */
+  /** Whether the checkpoint in progress has something of the data store. */
   #hasData = false;
   #hasMainSteps = false;
 

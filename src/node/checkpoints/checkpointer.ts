@@ -129,7 +129,7 @@ export class Checkpointer {
     }
   }
 
-  /** Where one cannot begin now it is asked for again: at its end, or when more is applied. */
+  /** If not, `nudge` is called again when the current one ends, or more is applied. */
   get #mayStart(): boolean {
     return (
       !this.#stopped &&
@@ -169,7 +169,7 @@ export class Checkpointer {
     while (request.write === undefined && this.#busy !== undefined && !this.#stopped) {
       await this.#busy;
     }
-    // The member may have stopped for a doubt about its state.
+    // The member may have stopped because its state is suspect.
     if (this.#stopped && this.#requests.delete(request)) {
       throw new QuorateError("stopped");
     }
@@ -193,7 +193,7 @@ export class Checkpointer {
     }
   }
 
-  /** Goes on with the engine of a received snapshot, which is durable up to `meta`. */
+  /** Continues with the engine of a received snapshot, which is durable up to `meta`. */
   resume(engine: Engine, meta: SnapshotMeta): void {
     this.#engine = engine;
     this.#written = meta.index;

@@ -3,7 +3,7 @@
 
 import { emptyBytes, isSystem, nobody, permit, QuorateError, system } from "../../base/index.ts";
 import type { Caller, ErrorCode, LeaseId, Revision, Steps } from "../../base/index.ts";
-import { CallerRights, readTxn } from "../../state/apply/index.ts";
+import { CallerPermissions, readTxn } from "../../state/apply/index.ts";
 import type { AuthReader } from "../../state/auth/index.ts";
 import type {
   KeyMeta,
@@ -97,12 +97,12 @@ class CallerState implements StateReader {
 
   readTxn(encoded: Uint8Array): TxnResult | ErrorResult {
     const { store, auth } = this.#state;
-    const checks = auth.enabled ? new CallerRights(auth, store, this.#caller) : undefined;
+    const checks = auth.enabled ? new CallerPermissions(auth, store, this.#caller) : undefined;
     return readTxn(store, encoded, checks);
   }
 
   checkLease(id: LeaseId): ErrorCode | undefined {
-    return new CallerRights(this.#state.auth, this.#state.store, this.#caller).lease(id);
+    return new CallerPermissions(this.#state.auth, this.#state.store, this.#caller).lease(id);
   }
 
   leaseIds(max: number): LeaseId[] {

@@ -9,7 +9,7 @@ import type { Commit } from "../mvcc/contract.ts";
 import { MissingRecords } from "../mvcc/index.ts";
 import { decodeRawCommand } from "../../wire/index.ts";
 import type { RawCommand } from "../../wire/index.ts";
-import { CallerRights } from "./caller-rights.ts";
+import { CallerPermissions } from "./caller-permissions.ts";
 import type { CommandResult, CommitSink } from "./command.ts";
 import { CommandTable } from "./command-table.ts";
 import type { CommandDefinition, Execution, Position, ReplicatedParts } from "./definition.ts";
@@ -180,10 +180,10 @@ export class Applier {
       checkReplayable(entry, this.#parts.features.value);
     }
     const request = read?.request ?? definition.message.decode(command.body);
-    const rights = this.#rightsOf(command);
-    const code = this.#refusal(definition, request, rights);
+    const permissions = this.#permissionsOf(command);
+    const code = this.#refusal(definition, request, permissions);
     const clockAgeMs = Math.max(0, (command.taken ?? 0) - 1);
-    const position = { index, term, part, clockAgeMs, rights };
+    const position = { index, term, part, clockAgeMs, permissions };
     const execution: Execution =
       code === undefined
         ? definition.execute(this.#parts, request, this.#commits, position)
@@ -222,19 +222,21 @@ export class Applier {
   #refusal(
     definition: CommandDefinition<unknown>,
     request: unknown,
-    rights: CallerRights | undefined,
+    permissions: CallerPermissions | undefined,
   ): ErrorCode | undefined {
     const { alarms } = this.#parts;
     const stopping = alarms.areRaised
       ? alarms.raised().find((alarm) => definition.stoppedBy(alarm, request))
       : undefined;
-    return stopping ?? (rights && definition.rights(rights, request));
+    return stopping ?? (permissions && definition.authorize(permissions, request));
   }
 
   /** Undefined where everything is permitted. */
-  #rightsOf(command: RawCommand): CallerRights | undefined {
+  #permissionsOf(command: RawCommand): CallerPermissions | undefined {
     const { auth, store } = this.#parts;
-    return auth.enabled && !isSystem(command) ? new CallerRights(auth, store, command) : undefined;
+    return auth.enabled && !isSystem(command)
+      ? new CallerPermissions(auth, store, command)
+      : undefined;
   }
 
   #outcome(

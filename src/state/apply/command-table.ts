@@ -63,15 +63,15 @@ function definitionOf(operation: Operation): CommandDefinition<unknown> {
       decode: (body) => operation.request.decode(OperationCall.decode(body).request),
     },
     stoppedBy: (alarm, request) => operation.stoppedBy(alarm, request),
-    rights: (caller, request) => operation.rights(caller, request),
+    authorize: (caller, request) => operation.authorize(caller, request),
     isOnData: true,
     touch: (dryRun, request, part) => tryOut(() => tryOnData(operation, dryRun, request, part)),
-    execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, rights }) {
+    execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, permissions }) {
       const context = {
         featureLevel: features.value,
         clockAgeMs,
         casOffset: bumps.casOffset,
-        rights,
+        permissions,
       };
       const { value, next } = transactInParts(
         data,

@@ -36,7 +36,7 @@ import {
   TxnRequest,
   UserCreation,
 } from "../../wire/index.ts";
-import type { CallerRights } from "./caller-rights.ts";
+import type { CallerPermissions } from "./caller-permissions.ts";
 import type { AlarmKind, CommandKind, RequestOf } from "./command.ts";
 import { maintainData, touchEvicted } from "./data-maintenance.ts";
 import { changeSettings } from "./data-settings.ts";
@@ -52,8 +52,8 @@ const byAnyAlarm = (): boolean => true;
 /** A member whose data is suspect must not spread it. What frees space stays allowed. */
 const byCorruption = (alarm: AlarmKind): boolean => alarm === "corrupt";
 
-const onlyRoot = (caller: CallerRights): Refusal => caller.root();
-const rootOrAclUser = (caller: CallerRights): Refusal => caller.rootOrAclUser();
+const onlyRoot = (caller: CallerPermissions): Refusal => caller.root();
+const rootOrAclUser = (caller: CallerPermissions): Refusal => caller.rootOrAclUser();
 const touchNothing = (): void => {};
 
 /** A change of users, roles or authentication itself. */
@@ -68,7 +68,7 @@ function authChange<Request>(
     name,
     message,
     stoppedBy: byNoAlarm,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: touchNothing,
     execute({ auth, store }, request) {
       const code = change(auth, request);
@@ -91,7 +91,7 @@ export const commands: Definitions = {
     name: "Put",
     message: PutRequest,
     stoppedBy: byAnyAlarm,
-    rights: (caller, request) => caller.put(request),
+    authorize: (caller, request) => caller.put(request),
     touch: touchPut,
     execute: executePut,
   },
@@ -100,7 +100,7 @@ export const commands: Definitions = {
     name: "DeleteRange",
     message: DeleteRangeRequest,
     stoppedBy: byCorruption,
-    rights: (caller, request) => caller.deleteRange(request),
+    authorize: (caller, request) => caller.deleteRange(request),
     touch: touchDeleteRange,
     execute: executeDeleteRange,
   },
@@ -109,7 +109,7 @@ export const commands: Definitions = {
     name: "Txn",
     message: TxnRequest,
     stoppedBy: (alarm, request) => alarm === "corrupt" || txnPuts(request),
-    rights: (caller, request) => caller.txn(request),
+    authorize: (caller, request) => caller.txn(request),
     touch: touchTxn,
     execute: executeTxn,
   },
@@ -118,7 +118,7 @@ export const commands: Definitions = {
     name: "Compaction",
     message: CompactionRequest,
     stoppedBy: byCorruption,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: touchNothing,
     execute: ({ store }, { revision }) => compact(store, revision),
   },
@@ -127,7 +127,7 @@ export const commands: Definitions = {
     name: "LeaseGrant",
     message: LeaseGrantRequest,
     stoppedBy: byAnyAlarm,
-    rights: (caller) => caller.login(),
+    authorize: (caller) => caller.login(),
     touch: touchNothing,
     execute: grantLease,
   },
@@ -136,7 +136,7 @@ export const commands: Definitions = {
     name: "LeaseRevoke",
     message: LeaseRevokeRequest,
     stoppedBy: byCorruption,
-    rights: (caller, { id }) => caller.login() ?? caller.lease(id),
+    authorize: (caller, { id }) => caller.login() ?? caller.lease(id),
     touch: (dryRun, { id }) => touchLease(dryRun, id),
     execute: revokeLease,
   },
@@ -146,7 +146,7 @@ export const commands: Definitions = {
     name: "LeaseCheckpoint",
     message: LeaseCheckpoints,
     stoppedBy: byNoAlarm,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: touchNothing,
     execute: checkpointLeases,
   },
@@ -156,7 +156,7 @@ export const commands: Definitions = {
     name: "LeaseExpiry",
     message: LeaseExpiry,
     stoppedBy: byCorruption,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: (dryRun, { ids }) => ids.forEach((id) => touchLease(dryRun, id)),
     execute: expireLeases,
   },
@@ -165,7 +165,7 @@ export const commands: Definitions = {
     name: "Alarm",
     message: AlarmRequest,
     stoppedBy: byNoAlarm,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: touchNothing,
     execute: ({ alarms, store }, request) => ({
       kind: "alarm",
@@ -179,7 +179,7 @@ export const commands: Definitions = {
     name: "ClusterMemberAttrSet",
     message: MemberAttributes,
     stoppedBy: byNoAlarm,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: touchNothing,
     execute: ({ membership, store }, { memberId, name, clientUrls }) =>
       membership.setAttributes(toMemberId(memberId), name, clientUrls)
@@ -192,7 +192,7 @@ export const commands: Definitions = {
     name: "FeatureLevel",
     message: FeatureLevelRecord,
     stoppedBy: byNoAlarm,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: touchNothing,
     execute({ features, store }, { level }) {
       features.raise(level);
@@ -204,7 +204,7 @@ export const commands: Definitions = {
     name: "RevisionBump",
     message: RevisionBump,
     stoppedBy: byNoAlarm,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     touch: touchNothing,
     execute: bumpRevision,
   },
@@ -214,7 +214,7 @@ export const commands: Definitions = {
     name: "DataMaintenance",
     message: DataMaintenance,
     stoppedBy: byCorruption,
-    rights: onlyRoot,
+    authorize: onlyRoot,
     isOnData: true,
     touch: touchEvicted,
     execute: maintainData,
@@ -224,7 +224,7 @@ export const commands: Definitions = {
     name: "DataSettings",
     message: DataSettings,
     stoppedBy: byCorruption,
-    rights: rootOrAclUser,
+    authorize: rootOrAclUser,
     isOnData: true,
     touch: touchNothing,
     execute: changeSettings,
@@ -234,7 +234,7 @@ export const commands: Definitions = {
     name: "AclSetUser",
     message: AclChange,
     stoppedBy: byNoAlarm,
-    rights: rootOrAclUser,
+    authorize: rootOrAclUser,
     touch: touchNothing,
     execute({ auth, store: { revision } }, change) {
       const fault = auth.changeAclUser(change);
@@ -251,7 +251,7 @@ export const commands: Definitions = {
     name: "AclDelUser",
     message: AclDeletion,
     stoppedBy: byNoAlarm,
-    rights: rootOrAclUser,
+    authorize: rootOrAclUser,
     touch: touchNothing,
     execute({ auth, store: { revision } }, { names }) {
       const outcome = auth.deleteAclUsers(names);
@@ -271,7 +271,7 @@ export const commands: Definitions = {
     name: "Authenticate",
     message: TokenIssue,
     stoppedBy: byNoAlarm,
-    rights: () => undefined,
+    authorize: () => undefined,
     touch: touchNothing,
     execute({ auth, store }, { name, prefix, authRevision }, _commits, { index }) {
       const token = `${prefix}.${index}`;
@@ -286,7 +286,7 @@ export const commands: Definitions = {
       auth.signOut(tokenId);
       return undefined;
     }),
-    rights: (caller) => caller.login(),
+    authorize: (caller) => caller.login(),
   },
   /** With the password's hash, never with the password; so is `userChangePassword`. */
   userAdd: authChange(21, "AuthUserAdd", UserCreation, (auth, request) =>

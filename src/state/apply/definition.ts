@@ -6,7 +6,7 @@ import type { Lessor } from "../lease/index.ts";
 import type { Membership } from "../membership/index.ts";
 import type { Store, ValueStore, ValueTransaction } from "../mvcc/contract.ts";
 import type { Alarms } from "./alarms.ts";
-import type { CallerRights } from "./caller-rights.ts";
+import type { CallerPermissions } from "./caller-permissions.ts";
 import type { AlarmKind, CommandResult, CommitSink } from "./command.ts";
 import type { FeatureLevel } from "./feature-level.ts";
 import type { RevisionBumps } from "./revision-bumps.ts";
@@ -34,7 +34,7 @@ export interface Position {
   /** The leader took it this long after what the clock of the data store tells. */
   readonly clockAgeMs: number;
   /** Of its caller; undefined where everything is permitted. */
-  readonly rights?: CallerRights | undefined;
+  readonly permissions?: CallerPermissions | undefined;
 }
 
 /** The result of a command, or the steps to it where it may take long. */
@@ -60,7 +60,7 @@ export interface CommandDefinition<Request> {
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
   /** The first permission that the caller lacks; not asked while authentication is off. */
-  rights(caller: CallerRights, request: Request): Refusal;
+  authorize(caller: CallerPermissions, request: Request): Refusal;
   /** Whether it uses the data store and not etcd's keys. */
   readonly isOnData?: boolean;
   /**

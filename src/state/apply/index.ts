@@ -25,7 +25,7 @@ export type * from "./operation.ts";
 export { Alarms, alarmsKey } from "./alarms.ts";
 export { Applier } from "./applier.ts";
 export type { ApplyOutcome, BegunEntry } from "./applier.ts";
-export { CallerRights } from "./caller-rights.ts";
+export { CallerPermissions } from "./caller-permissions.ts";
 export {
   clockAgeMsMax,
   encodeCommand,

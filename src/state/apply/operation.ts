@@ -7,7 +7,7 @@ import type { Abort, DataReader, DataWriter } from "../keyspace/index.ts";
 import type { AlarmKind } from "./command.ts";
 
 /** Answers for one caller: undefined for yes, else why not. */
-export interface Rights {
+export interface PermissionChecker {
   /** `rangeEnd` is empty for the single key, as in `KeyRange`. */
   read(key: Uint8Array, rangeEnd: Uint8Array): Refusal;
   write(key: Uint8Array, rangeEnd: Uint8Array): Refusal;
@@ -69,7 +69,7 @@ export interface OperationContext {
   /** The operation does what it did in the versions that know no higher one. */
   readonly featureLevel: number;
   /** Of the caller, for keys that the request does not name. Undefined without authentication. */
-  readonly rights?: Rights | undefined;
+  readonly permissions?: PermissionChecker | undefined;
 }
 
 /**
@@ -89,7 +89,7 @@ export interface Operation<Request = unknown, Value = unknown> {
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
   /** The first permission that the caller lacks; not asked while authentication is off. */
-  rights(caller: Rights, request: Request): Refusal;
+  authorize(caller: PermissionChecker, request: Request): Refusal;
   /**
    * Executes it in an open transaction. After an unexpected error it is executed again without the
    * part that threw, or fails as a whole (data-operation.ts).

@@ -16,7 +16,7 @@ import type {
 } from "../mvcc/contract.ts";
 import { KeyValue, TxnRequest } from "../../wire/index.ts";
 import type { PutRequest, RangeRequest, RequestOp } from "../../wire/index.ts";
-import type { CallerRights } from "./caller-rights.ts";
+import type { CallerPermissions } from "./caller-permissions.ts";
 import type {
   CommitSink,
   DeleteRangeResult,
@@ -358,16 +358,16 @@ function runReads(reader: StoreReader, reads: TxnReads, path: Path): TxnResult {
 
 /**
  * A TxnRequest whose operations are all ranges, on the applied state; for txns that need not go
- * through the log. `rights` are looked at first, where authentication is on. Throws DecodeError,
- * and MissingRecords as the store does.
+ * through the log. `permissions` are looked at first, where authentication is on. Throws
+ * DecodeError, and MissingRecords as the store does.
  */
 export function readTxn(
   reader: StoreReader,
   encoded: Uint8Array,
-  rights?: CallerRights,
+  permissions?: CallerPermissions,
 ): TxnResult | ErrorResult {
   const request = TxnRequest.decode(encoded);
-  const refusal = rights?.txn(request);
+  const refusal = permissions?.txn(request);
   if (refusal !== undefined) {
     return refuse(refusal);
   }

@@ -1,10 +1,10 @@
 // auth: users, roles, and what they may do.
 //
 // Users and roles are replicated state and change by commands only. The permissions of a command
-// are checked when it is applied (apply/caller-rights.ts), so a grant or a revocation comes before
-// or after it in the log on every member alike. Permissions to read are checked when the read is
-// executed. A front end only finds out who the caller is: by a simple token (simple-tokens.ts), a
-// signed token or a client certificate.
+// are checked when it is applied (apply/caller-permissions.ts), so a grant or a revocation comes
+// before or after it in the log on every member alike. Permissions to read are checked when the
+// read is executed. A front end only finds out who the caller is: by a simple token
+// (simple-tokens.ts), a signed token or a client certificate.
 //
 // The auth revision rises with each change. A caller that was identified at an older revision is
 // refused access to keys ("revision of auth store is old"), since its user may have changed.

@@ -36,7 +36,7 @@ const write: Operation<string, string> = {
   name: "Letters",
   request: { encode: utf8, decode: fromUtf8 },
   stoppedBy: () => false,
-  rights: () => undefined,
+  authorize: () => undefined,
   execute(transaction, request, parts) {
     const end = Math.min(request.length, parts.first + 2);
     const letters = request.slice(parts.first, end);

@@ -6,14 +6,14 @@ export const authMutants: readonly Mutant[] = [
   {
     name: "put-in-txn-unchecked",
     bug: "a put inside a txn is not checked where it is applied",
-    file: "src/state/apply/caller-rights.ts",
+    file: "src/state/apply/caller-permissions.ts",
     find: "return this.put(operation.value);",
     replace: "return undefined;",
   },
   {
     name: "nested-txn-unchecked",
     bug: "what a txn inside a txn does is not checked",
-    file: "src/state/apply/caller-rights.ts",
+    file: "src/state/apply/caller-permissions.ts",
     find: "return this.txn(operation.value);",
     replace: "return undefined;",
   },

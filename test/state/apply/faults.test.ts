@@ -59,7 +59,7 @@ class World {
       name: "Words",
       request: { encode: utf8, decode: fromUtf8 },
       stoppedBy: () => false,
-      rights: () => undefined,
+      authorize: () => undefined,
       execute: (transaction, request, parts) => {
         const written = request.split(" ").map((word) => {
           const failure = parts.begin();

@@ -53,7 +53,7 @@ const add: Operation<number, number> = {
     },
   },
   stoppedBy: () => true,
-  rights: (caller) => caller.write(key, emptyBytes) ?? caller.read(key, emptyBytes),
+  authorize: (caller) => caller.write(key, emptyBytes) ?? caller.read(key, emptyBytes),
   execute(transaction, delta) {
     const sum = Number(fromUtf8(transaction.value(key) ?? emptyBytes)) + delta;
     if (delta > 0) {

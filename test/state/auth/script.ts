@@ -28,7 +28,7 @@ import { encodeCommand } from "../../../src/state/apply/index.ts";
 import {
   Alarms,
   Applier,
-  CallerRights,
+  CallerPermissions,
   FeatureLevel,
   RevisionBumps,
   readTxn,
@@ -303,7 +303,7 @@ class ScriptRun {
 
   #readTxn(request: TxnRequest): string[] {
     const checks = this.#auth.enabled
-      ? new CallerRights(this.#auth, this.#store, this.#caller)
+      ? new CallerPermissions(this.#auth, this.#store, this.#caller)
       : undefined;
     return [resultText(readTxn(this.#store, TxnRequest.encode(request), checks))];
   }

@@ -3,7 +3,7 @@
 
 import { concatBytes, emptyBytes, utf8 } from "../../../base/index.ts";
 import type { KeyRange } from "../../../state/mvcc/contract.ts";
-import type { Rights } from "../../../node/handle.ts";
+import type { PermissionChecker } from "../../../node/handle.ts";
 import { type MemcachedCommand, MemcachedCommandAction } from "../../../wire/index.ts";
 import { isRead } from "./execution.ts";
 
@@ -18,9 +18,9 @@ export function rangeOf({ action, key }: MemcachedCommand): KeyRange {
 
 /** The first permission that the caller lacks. A write needs both: it reveals the old value. */
 export function refusalOf(
-  caller: Pick<Rights, "read" | "write">,
+  caller: Pick<PermissionChecker, "read" | "write">,
   command: MemcachedCommand,
-): ReturnType<Rights["read"]> {
+): ReturnType<PermissionChecker["read"]> {
   const { key, rangeEnd } = rangeOf(command);
   const isOnlyRead = isRead(command) && !command.creates;
   return caller.read(key, rangeEnd) ?? (isOnlyRead ? undefined : caller.write(key, rangeEnd));

@@ -20,7 +20,7 @@ export const memcachedTransaction: Operation<MemcachedTransaction, readonly Answ
   name: "Memcached",
   request: { encode: (request) => MemcachedTransaction.encode(request), decode },
   stoppedBy: (alarm) => alarm === "corrupt",
-  rights(caller, { commands }) {
+  authorize(caller, { commands }) {
     for (const command of commands) {
       const refusal = refusalOf(caller, command);
       if (refusal !== undefined) {

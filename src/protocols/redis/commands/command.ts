@@ -5,7 +5,7 @@
 // To add a command, give it an entry in the `defineCommands` of its family, with the `featureLevel`
 // of the coming release, and a test.
 
-import type { Rights } from "../../../node/handle.ts";
+import type { PermissionChecker } from "../../../node/handle.ts";
 import type { CollectionType, Database, KeySpace, Work } from "../../../state/keyspace/index.ts";
 import type { KeyRange, PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import type { RedisMessage } from "../../../wire/index.ts";
@@ -155,7 +155,7 @@ export interface Deferring {
   defer(read: LongRead): Reply;
 }
 
-export type KeyRights = Pick<Rights, "read" | "write">;
+export type KeyRights = Pick<PermissionChecker, "read" | "write">;
 
 /** The rules of a user of ACL SETUSER. */
 export interface ScriptAcl {
@@ -175,8 +175,8 @@ export interface ScriptSurroundings {
   readonly random: () => number;
   readonly work: Work;
   /** Of the caller; undefined where everything is permitted. */
-  readonly rights: KeyRights | undefined;
-  /** Takes the place of `rights`. */
+  readonly permissions: KeyRights | undefined;
+  /** Takes the place of `permissions`. */
   readonly acl: ScriptAcl | undefined;
   /** Of those that all members know. */
   commandOf(name: string): Command | undefined;

@@ -86,7 +86,7 @@ interface Limits {
   readonly featureLevel?: number;
   /** The same unless given. */
   readonly clusterLevel?: number;
-  readonly rights?: KeyRights | undefined;
+  readonly permissions?: KeyRights | undefined;
   readonly acl?: ScriptSurroundings["acl"];
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -107,7 +107,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
-  readonly rights: KeyRights | undefined;
+  readonly permissions: KeyRights | undefined;
   readonly acl: ScriptSurroundings["acl"];
   /** Is told of keys by the key space, and here of the commands that use them. */
   readonly uses: KeyUses;
@@ -140,14 +140,14 @@ export class Execution implements ScriptSurroundings, Deferring {
     {
       featureLevel = newestFeatureLevel,
       clusterLevel,
-      rights,
+      permissions,
       acl,
       elementsAtOnceMax,
     }: Limits = {},
     uses: KeyUses = new KeyUses(),
   ) {
     this.uses = uses;
-    this.rights = rights;
+    this.permissions = permissions;
     this.acl = acl;
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
     this.#clusterLevel = clusterLevel ?? featureLevel;

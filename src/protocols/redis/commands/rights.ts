@@ -3,7 +3,7 @@
 // message is "redis-channel/c".
 
 import { concatBytes, emptyBytes, utf8 } from "../../../base/index.ts";
-import type { Rights } from "../../../node/handle.ts";
+import type { PermissionChecker } from "../../../node/handle.ts";
 import type { KeyRange } from "../../../state/mvcc/contract.ts";
 import { type Command, isWrite, type KeyRights } from "./command.ts";
 import { calledCommand, keysOf } from "./spec.ts";
@@ -43,7 +43,7 @@ export function refusalOf(
   command: Command,
   databaseIndex: number,
   args: readonly Uint8Array[],
-): ReturnType<Rights["read"]> {
+): ReturnType<PermissionChecker["read"]> {
   if (command.channels !== undefined) {
     return refusalOfMessages(caller, [{ channel: args[0] as Uint8Array }]);
   }
@@ -63,7 +63,7 @@ export function refusalOf(
 export function refusalOfMessages(
   caller: KeyRights,
   messages: readonly { readonly channel: Uint8Array }[],
-): ReturnType<Rights["write"]> {
+): ReturnType<PermissionChecker["write"]> {
   return messages
     .map(({ channel }) => rangeOfChannel(channel))
     .map(({ key, rangeEnd }) => caller.write(key, rangeEnd))

@@ -100,7 +100,7 @@ export const redisTransactionWith = (
   name: "Redis",
   request: { encode, decode },
   stoppedBy: (alarm) => alarm === "corrupt",
-  rights(caller, request) {
+  authorize(caller, request) {
     for (const { databaseIndex, name, args } of request.commands) {
       const command = loggedCommands.get(name) as Command;
       const refusal = refusalOf(caller, command, databaseIndex, args);

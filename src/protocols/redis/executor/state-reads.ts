@@ -191,7 +191,7 @@ export class StateReads {
     const clockMs = Math.max(nowMs, keySpace.clockMs);
     const limits = {
       clusterLevel: features.level,
-      rights: auth.enabled ? permissionsOf(auth, caller) : undefined,
+      permissions: auth.enabled ? permissionsOf(auth, caller) : undefined,
       acl: aclOf(auth, caller.user),
       elementsAtOnceMax: isLatest ? this.#options.elementsAtOnceMax : undefined,
     };

@@ -199,22 +199,22 @@ class ScriptCalls implements ScriptHost, ScriptClient {
   }
 
   #lackingRight(spec: CommandSpec, args: readonly Uint8Array[]): ErrorReply | undefined {
-    const { acl, rights, work } = this.surroundings;
+    const { acl, permissions, work } = this.surroundings;
     if (acl !== undefined) {
       return this.#isInConnectionCommand ? undefined : acl.denialInScript(spec, args, work);
     }
-    if (rights === undefined) {
+    if (permissions === undefined) {
       return undefined;
     }
     const command = this.surroundings.commandOf(spec.name);
     if (command !== undefined) {
-      return refusalOf(rights, command, this.databaseIndex, args) && noKeyRight;
+      return refusalOf(permissions, command, this.databaseIndex, args) && noKeyRight;
     }
     if (spec.channels?.use !== "publish") {
       return undefined;
     }
     const { key, rangeEnd } = rangeOfChannel(args[0] ?? emptyBytes);
-    return rights.write(key, rangeEnd) && noChannelRight;
+    return permissions.write(key, rangeEnd) && noChannelRight;
   }
 
   #refusalOf(callee: Callee, args: readonly Uint8Array[]): ErrorReply | undefined {

@@ -12,10 +12,10 @@ import type { Caller } from "../../base/index.ts";
 import type { AuthReader, Refusal } from "../auth/index.ts";
 import type { StoreReader } from "../mvcc/contract.ts";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../../wire/index.ts";
-import type { Rights } from "./operation.ts";
+import type { PermissionChecker } from "./operation.ts";
 
 /** Answers for one caller. The checks stop at the first refusal. */
-export class CallerRights implements Rights {
+export class CallerPermissions implements PermissionChecker {
   readonly #auth: AuthReader;
   readonly #store: StoreReader;
   readonly #caller: Caller | undefined;
