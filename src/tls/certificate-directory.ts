@@ -21,6 +21,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { ConfigError, quoted } from "../base/index.ts";
+import { decodeTextFile, TextError } from "../base/text/text-file.ts";
 import { endOf } from "./material.ts";
 import { replaceFile } from "./self-signed.ts";
 import { type CertificateSpec, keyIdentifier, makeCertificate, type SubjectName } from "./x509.ts";
@@ -206,17 +207,19 @@ function validityOf(
   };
 }
 
-function readOrRefuse<T>(path: string, parse: (file: Buffer) => T): T {
+function readOrRefuse<T>(path: string, parse: (pem: string) => T): T {
   if (!existsSync(path)) {
     const hint = path.endsWith("s-ca.crt") ? "; quoratectl certs ca makes the authorities" : "";
     throw new ConfigError(`${path} is missing${hint}`);
   }
   const file = readFileSync(path);
   try {
-    return parse(file);
-  } catch {
+    return parse(decodeTextFile(file));
+  } catch (error) {
     // OpenSSL's own message explains nothing, and might quote a key.
-    throw new ConfigError(`${path} is damaged`);
+    throw new ConfigError(
+      error instanceof TextError ? `${path}: ${error.message}` : `${path} is damaged`,
+    );
   }
 }
 
