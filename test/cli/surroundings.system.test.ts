@@ -128,7 +128,7 @@ it("stops when a file is removed that its next start needs", async () => {
   expect(member.log).toContain("CURRENT was removed while in use");
 });
 
-it("runs its first script and hashes its first password while its package is replaced", async () => {
+it("serves its first script, password and WebSocket while its package is replaced", async () => {
   const root = join(import.meta.dirname, "../..");
   const parent = await temporaryDirectory();
   const installed = join(parent, "quorate");
@@ -148,4 +148,8 @@ it("runs its first script and hashes its first password while its package is rep
   const body = JSON.stringify({ name: "reader", password: "secret" });
   const added = await fetch(`http://${member.endpoint}/v3/auth/user/add`, { method: "POST", body });
   expect(added.status).toBe(200);
+  const socket = new WebSocket(`ws://${member.endpoint}/v3/watch`);
+  onTestFinished(() => socket.close());
+  await Promise.race([once(socket, "open"), once(socket, "close")]);
+  expect(socket.readyState).toBe(WebSocket.OPEN);
 });

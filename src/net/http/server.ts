@@ -35,10 +35,7 @@ export interface Upgrade {
 export interface HttpHandlers {
   readonly handle: (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
   /** Upgrades the connection to a WebSocket, or returns an error reply. */
-  readonly openWebSocket?: (
-    request: HttpRequest,
-    upgrade: Upgrade,
-  ) => Promise<HttpReply | undefined>;
+  readonly openWebSocket?: (request: HttpRequest, upgrade: Upgrade) => HttpReply | undefined;
 }
 
 export function createHttpServer(
@@ -88,17 +85,17 @@ export function createHttpServer(
     const response = lastResponse(request, socket);
     const writerOf = (send: SendPiece): PiecewiseWriter =>
       connections.writer(request.socket, socket, send);
-    openWebSocket(toHttpRequest(request, Buffer.alloc(0), response), { request, head, writerOf })
-      .then((reply) => {
-        if (reply !== undefined) {
-          response.assignSocket(request.socket);
-          connections.send(response, reply);
-        }
-      })
-      .catch((error: unknown) => {
-        logger.error({ err: error, path: request.url }, "a WebSocket failed unexpectedly");
-        socket.destroy();
-      });
+    try {
+      const asked = toHttpRequest(request, Buffer.alloc(0), response);
+      const reply = openWebSocket(asked, { request, head, writerOf });
+      if (reply !== undefined) {
+        response.assignSocket(request.socket);
+        connections.send(response, reply);
+      }
+    } catch (error) {
+      logger.error({ err: error, path: request.url }, "a WebSocket failed unexpectedly");
+      socket.destroy();
+    }
   });
   return server;
 }

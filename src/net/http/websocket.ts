@@ -1,11 +1,11 @@
 // A WebSocket connection of `ws`, with keepalive pings and the backpressure of all HTTP clients.
 //
 // A large message is sent as fragments, each when the socket has drained, so that a slow reader can
-// be told from a stalled one. `ws` is loaded with the first upgrade.
+// be told from a stalled one.
 
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
-import type { WebSocket as Connection } from "ws";
+import { type WebSocket as Connection, WebSocketServer } from "ws";
 import { Fifo, totalLength, utf8 } from "../../base/index.ts";
 import type { HttpText } from "../http2/contract.ts";
 import type { PiecewiseWriter } from "./piecewise-writer.ts";
@@ -25,12 +25,11 @@ const fragmentsMax = 1_024;
 const decoder = new TextDecoder();
 
 /** Completes the handshake and calls `onOpen`, or answers a malformed request with status 400. */
-export async function acceptWebSocket(
+export function acceptWebSocket(
   upgrade: Upgrade,
   messageBytesMax: number,
   onOpen: (websocket: WebSocket) => void,
-): Promise<void> {
-  const { WebSocketServer } = await import("ws");
+): void {
   const options = {
     noServer: true,
     clientTracking: false,

@@ -160,7 +160,7 @@ function clientHandlers(
         (dashboard && (dashboard.reply(path, request) ?? dashboardReply(path, request)));
       return withHeaders(cors, await (answer ?? notFound()));
     },
-    openWebSocket: async (request, upgrade) => {
+    openWebSocket: (request, upgrade) => {
       const refusal = access.hostRefusal(request) ?? access.pageRefusal(request);
       if (refusal !== undefined) {
         return refusal;
@@ -169,7 +169,7 @@ function clientHandlers(
       if (gateway === undefined || target === undefined) {
         return notFound();
       }
-      await acceptWebSocket(upgrade, options.bodyBytesMax, (websocket) =>
+      acceptWebSocket(upgrade, options.bodyBytesMax, (websocket) =>
         serveWebSocket(gateway, target, request, websocket, (error) =>
           options.logger.error({ err: error }, "a call over a WebSocket failed unexpectedly"),
         ),

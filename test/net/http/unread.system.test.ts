@@ -29,8 +29,8 @@ function stream(sink: HttpSink): void {
   sink.end();
 }
 
-const openWebSocket: NonNullable<HttpHandlers["openWebSocket"]> = async (_request, upgrade) => {
-  await acceptWebSocket(upgrade, 1_000, (websocket) => {
+const openWebSocket: NonNullable<HttpHandlers["openWebSocket"]> = (_request, upgrade) => {
+  acceptWebSocket(upgrade, 1_000, (websocket) => {
     websocket.send("x".repeat(large.length));
     websocket.close();
   });
