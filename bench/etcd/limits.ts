@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { emptyBytes, type LogIndex, noMember, type Term } from "../../src/base/index.ts";
 import { createGrpcServer } from "../../src/net/http2/index.ts";
-import { Http1Door } from "../../src/net/http/index.ts";
+import { Http1FrontEnd } from "../../src/net/http/index.ts";
 import { ClientPort, clientPortLimits } from "../../src/net/listener/index.ts";
 import { createWal, openWal } from "../../src/storage/index.ts";
 import { RangeRequest } from "../../src/wire/index.ts";
@@ -196,7 +196,7 @@ async function echo(request: string): Promise<number> {
   });
   const handle = (bytes: Uint8Array): Uint8Array => (bytes.length === 0 ? emptyBytes : bytes);
   grpc.register({ name: "bench.Echo", methods: { Echo: { kind: "unary", handle } } });
-  const frontEnds = [grpc, new Http1Door(createServer())];
+  const frontEnds = [grpc, new Http1FrontEnd(createServer())];
   const port = new ClientPort({ ...clientPortLimits, frontEnds });
   const address: AddressInfo = await port.listen({
     host: "127.0.0.1",

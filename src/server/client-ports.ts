@@ -3,7 +3,7 @@
 
 import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from "../net/http2/index.ts";
 import type { Logger } from "../base/index.ts";
-import { Http1Door } from "../net/http/index.ts";
+import { Http1FrontEnd } from "../net/http/index.ts";
 import type { HttpFrontEnd, HttpEndpoint } from "./http/routes.ts";
 import {
   type BufferedTotal,
@@ -58,7 +58,7 @@ export class ClientPorts {
     });
     const httpFrontEnds = (entrance: HttpEndpoint): FrontEnd[] => [
       createGrpcServer("direct", { ...grpcOptions, onHttpRequest: entrance.handle }),
-      new Http1Door(entrance.server),
+      new Http1FrontEnd(entrance.server),
     ];
     const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = config;
     const shared = [
@@ -68,7 +68,7 @@ export class ClientPorts {
     ].filter((frontEnd) => frontEnd !== undefined);
     this.#entries = isSplit(config)
       ? [entry(listenClientUrls, shared), entry(listenClientHttpUrls, httpFrontEnds(http))]
-      : [entry(listenClientUrls, [...shared, new Http1Door(http.server)])];
+      : [entry(listenClientUrls, [...shared, new Http1FrontEnd(http.server)])];
     for (const [urls, only] of [
       [config.listenRedisUrls, redis],
       [config.listenMemcachedUrls, memcached],

@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { JwtTokens } from "../../src/admission/auth/jwt.ts";
 import { HpackDecoder, HpackError } from "../../src/net/http2/hpack/decoder.ts";
 import { speaksHttp2 } from "../../src/net/http2/http2-preface.ts";
-import { Http1Door } from "../../src/net/http/index.ts";
+import { Http1FrontEnd } from "../../src/net/http/index.ts";
 import { recipientOf } from "../../src/net/listener/first-bytes.ts";
 import { headerBlock, requestFields } from "../net/http2/raw-h2.ts";
 import { expect } from "./expect.ts";
@@ -52,7 +52,7 @@ const headerBlocks: Target = {
 
 const doors = [
   { speaks: speaksHttp2, accept: () => {}, close: () => Promise.resolve() },
-  new Http1Door(createServer()),
+  new Http1FrontEnd(createServer()),
 ];
 
 const firstBytes: Target = {

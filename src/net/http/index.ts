@@ -5,7 +5,7 @@
 // leave unread, request-bodies.ts what they send: bodies are read whole, within the request limit.
 
 export { type AccessLists, AccessRules, isBrowser } from "./access.ts";
-export { Http1Door } from "./http1-door.ts";
+export { Http1FrontEnd } from "./http1-front-end.ts";
 export * from "./reply.ts";
 export { createHttpServer, type HttpHandlers } from "./server.ts";
 export { acceptWebSocket, closeCode, type WebSocket } from "./websocket.ts";

@@ -64,7 +64,7 @@ export interface HttpOptions {
 export interface HttpEndpoint {
   /** For GrpcServerOptions.onHttpRequest: what comes over HTTP/2 without being gRPC. */
   readonly handle: (request: HttpRequest) => Promise<HttpAnswer>;
-  /** For an Http1Door: what comes over HTTP/1.1. */
+  /** For an Http1FrontEnd: what comes over HTTP/1.1. */
   readonly server: Server;
 }
 

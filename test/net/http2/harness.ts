@@ -22,7 +22,7 @@ import {
   type Service,
   type StreamCall,
 } from "../../../src/net/http2/index.ts";
-import { Http1Door } from "../../../src/net/http/index.ts";
+import { Http1FrontEnd } from "../../../src/net/http/index.ts";
 import {
   ClientPort,
   type ClientPortOptions,
@@ -209,7 +209,7 @@ export async function startServer(
   grpc.register(testService(seen));
   const port = new ClientPort({
     ...clientPortLimits,
-    frontEnds: http === undefined ? [grpc] : [grpc, new Http1Door(http)],
+    frontEnds: http === undefined ? [grpc] : [grpc, new Http1FrontEnd(http)],
     ...portOptions,
   });
   const plaintext = portOptions.tls === undefined;

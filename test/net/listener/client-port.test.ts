@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { fromUtf8, silentLogger } from "../../../src/base/index.ts";
 import { tlsCredentials } from "../../../src/client/transport/tls.ts";
 import { createGrpcServer } from "../../../src/net/http2/index.ts";
-import { Http1Door } from "../../../src/net/http/index.ts";
+import { Http1FrontEnd } from "../../../src/net/http/index.ts";
 import { recipientOf } from "../../../src/net/listener/first-bytes.ts";
 import {
   ClientPort,
@@ -92,7 +92,7 @@ function untilClosed(socket: Socket): Promise<string> {
 }
 
 test("the shortest beginning that can tell decides whose a connection is", async () => {
-  const http = new Http1Door(httpServer());
+  const http = new Http1FrontEnd(httpServer());
   const grpc = createGrpcServer("direct", grpcOptions);
   const names = new Map<unknown, string>([
     [http, "HTTP/1.1"],
@@ -310,7 +310,7 @@ describe("another door", () => {
     const trust = { ca: file("client.crt"), requestCert: true, rejectUnauthorized: true };
     const tls = withCertificate("server", trust);
     const grpc = createGrpcServer("direct", grpcOptions);
-    const frontEnds = [grpc, new Http1Door(httpServer()), star];
+    const frontEnds = [grpc, new Http1FrontEnd(httpServer()), star];
     const port = new ClientPort({ ...clientPortLimits, frontEnds, tls });
     const place = { host: "127.0.0.1", port: 0, plaintext: true, tls: true };
     const bound = await port.listen(place);

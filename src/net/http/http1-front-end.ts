@@ -8,7 +8,7 @@ import type { FrontEnd } from "../listener/index.ts";
 /** How often idle connections are closed during shutdown. */
 const idleCheckMs = 20;
 
-export class Http1Door implements FrontEnd {
+export class Http1FrontEnd implements FrontEnd {
   /** HttpConnections limits them. */
   readonly boundsUnreadBytes = true;
   readonly #server: Server;
