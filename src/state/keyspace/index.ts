@@ -1,4 +1,4 @@
-// types: strings, hashes, lists, sets, sorted sets and streams under keys that may expire.
+// keyspace: strings, hashes, lists, sets, sorted sets and streams under keys that may expire.
 //
 // They live in the data store: a second store beside that of etcd's keys, on the same engine and
 // fed by the same log. Nothing here knows a protocol. Everything is a pure function of the store,

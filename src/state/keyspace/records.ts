@@ -1,7 +1,8 @@
-// The records of the data types in the data store: their keys.
+// The key layout of the data types in the data store.
 //
 //   0x00 0x00                              the clock, and the Unix time if that differs
-//   (expiry/clock.ts) 0x00 0x01                              the next id
+//                                          (expiry/clock.ts)
+//   0x00 0x01                              the next id
 //   0x00 0x02 database(2)                  the space of a database, where it is not its own number,
 //                                          when it will be emptied, and its reservations
 //   0x00 0x03                              the settings of the whole store (apply/data-settings.ts)

@@ -170,7 +170,7 @@ export class LuaEngine implements ScriptEngine {
     });
     this.#run = run;
     try {
-      return within(lua, work.isBounded ? this.#stepsMax : undefined, scriptTooLong, () =>
+      return within(lua, this.#stepsMax, scriptTooLong, () =>
         start() ? new ScriptResult(lua, work, run.protocol).pop() : errorOnTop(lua, name),
       );
     } finally {
@@ -299,10 +299,10 @@ export class LuaEngine implements ScriptEngine {
   }
 }
 
-/** Throws AbortingError when Lua's loops take longer than so many steps, if a number is given. */
-function within<T>(lua: LuaState, steps: number | undefined, refusal: string, run: () => T): T {
+/** Throws AbortingError when Lua's loops take longer than so many steps. */
+function within<T>(lua: LuaState, steps: number, refusal: string, run: () => T): T {
   const { loops } = lua;
-  loops.restart(steps && steps * iterationsPerStep);
+  loops.restart(steps * iterationsPerStep);
   try {
     return run();
   } catch (error) {

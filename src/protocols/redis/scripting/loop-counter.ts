@@ -34,7 +34,7 @@ export class LoopCounter {
     return this.iterations > (this.#memory.words[iterationsMaxAt >> 2] as number) >>> 0;
   }
 
-  restart(iterationsMax = noLimit): void {
+  restart(iterationsMax: number): void {
     const { words } = this.#memory;
     words[iterationsAt >> 2] = 0;
     words[iterationsMaxAt >> 2] = iterationsMax;

@@ -125,7 +125,7 @@ export class ListElements {
     const keys: Uint8Array[] = [];
     let rowCount = 0;
     for (const row of this.rows(isReverse)) {
-      // Earlier versions count the key of each row as work.
+      // Release 0.2 counts the key of each row as work.
       const key = wantsKeys ? row.key : undefined;
       if (equalBytes(row.value, value)) {
         ranks.push(rowCount);

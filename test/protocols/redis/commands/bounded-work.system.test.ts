@@ -53,9 +53,8 @@ describe("transactions within a pipeline", () => {
 
 describe("what Lua does within one instruction", () => {
   /** The reply, and what was counted. Lua's own count of steps stays far below the limit. */
-  function run(engine: LuaEngine, script: string, isBounded = true): [unknown, number] {
+  function run(engine: LuaEngine, script: string): [unknown, number] {
     const work = new Work();
-    work.allow(isBounded ? 1e9 : Number.POSITIVE_INFINITY);
     const host = {
       random: () => 0,
       knows: () => true,
@@ -90,10 +89,6 @@ describe("what Lua does within one instruction", () => {
     const engine = new LuaEngine(1_000_000);
     expect(run(engine, script)[0]).toBe(stopped);
     expect(run(engine, "return 1 + 1")[0]).toBe(2);
-  });
-
-  it("is not bounded while a member may be of a version that does not count it", () => {
-    expect(run(new LuaEngine(1_000_000), comparing, false)[0]).toBe(1);
   });
 
   it.each([

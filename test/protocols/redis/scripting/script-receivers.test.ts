@@ -12,17 +12,16 @@ function listeners(patterns: number): Parameters<typeof scriptReceivers>[0] {
   return { allNameCount: (kind) => counts[kind], allReceivers: () => 3 };
 }
 
-it("is not sent until all members know the counts, since they must agree", async () => {
+it("is sent with the first write of a cluster, for which the level rises", async () => {
   const redis = await RedisCluster.startUnused(3, {});
   const script = commandOf("EVAL return(redis.call('publish',ARGV[1],'x')) 0 news");
   using execute = vi.spyOn((redis.cluster.leader.node as NodeHandle).operations, "execute");
   const answers = await redis.on(redis.cluster.leader, async (data) => {
     data.scriptQueries.subscribers = { ...noSubscribers, ...listeners(0) };
-    // The first write raises the feature level, and then asks.
     return [await data.commands.run(nobody, [script]), await data.commands.run(nobody, [script])];
   });
   expect(answers).toEqual([[3], [3]]);
-  expect(execute.mock.calls[0]?.[1]).toMatchObject({ receivers: [], countedWords: 0 });
+  expect(execute.mock.calls[0]?.[1]).toMatchObject({ receivers: [{ count: 3 }] });
 });
 
 it("is counted once for each of the first words that a script is given", () => {
