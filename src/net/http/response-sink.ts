@@ -46,7 +46,7 @@ export class ResponseSink implements HttpSink {
     return writer.writeAll(this.#isChunked ? [head, ...text, chunkEnd] : text);
   }
 
-  hasRoom(): boolean {
+  hasCapacity(): boolean {
     return !this.#response.destroyed;
   }
 

@@ -76,7 +76,7 @@ export class Backpressure {
   }
 
   /** If not, the stream hears of it by `onQueueDrained`. */
-  hasRoom(stream: OutgoingStream, sizeBytes: number): boolean {
+  hasCapacity(stream: OutgoingStream, sizeBytes: number): boolean {
     const { queuedBytes, streamedBytes } = this.#sender;
     if (stream.partsBytes > 0 && streamedBytes > this.#limits.queuedBytesHold) {
       // A few streams that are not read must not take the capacity of all.

@@ -82,7 +82,7 @@ export interface StreamCall extends CallContext {
    * False asks to wait for `onDrain` before the next `write`: its connection holds too much, or all
    * clients together leave no capacity for a message of `sizeBytes`.
    */
-  hasRoom?(sizeBytes?: number): boolean;
+  hasCapacity?(sizeBytes?: number): boolean;
   /** Bytes queued and not yet taken by the connection. */
   readonly queuedBytes: number;
   /** Stop and resume taking messages from the client. */
@@ -149,7 +149,7 @@ export interface HttpSink {
   /** False asks to wait for `onDrain`. */
   write(text: HttpText): boolean;
   /** The same before a write: other answers fill the connection, or it has ended. */
-  hasRoom(): boolean;
+  hasCapacity(): boolean;
   /** What the caller keeps for later writes changed by so much. It counts as unread. */
   hold(bytes: number): void;
   end(): void;

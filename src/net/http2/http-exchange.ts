@@ -153,7 +153,7 @@ export class HttpExchange extends Call {
         const parts = typeof text === "string" ? [Buffer.from(text)] : text;
         return parts.map((part) => sender.httpBody(this, part, false)).at(-1) === true;
       },
-      hasRoom: () => !this.ended && this.owner.backpressure.hasRoom(this, 0),
+      hasCapacity: () => !this.ended && this.owner.backpressure.hasCapacity(this, 0),
       hold: (bytes) => this.#hold(this.ended ? 0 : bytes),
       abort: () => {
         if (!this.ended) {

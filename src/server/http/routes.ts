@@ -190,7 +190,7 @@ function sinkWithHeaders(added: HttpReply["headers"], sink: HttpSink): HttpSink 
   return {
     start: (status, headers) => sink.start(status, [...added, ...headers]),
     write: (text) => sink.write(text),
-    hasRoom: () => sink.hasRoom(),
+    hasCapacity: () => sink.hasCapacity(),
     hold: (bytes) => sink.hold(bytes),
     end: () => sink.end(),
     abort: () => sink.abort(),

@@ -119,7 +119,7 @@ describe("while much is unread", () => {
     for (const stream of streams) {
       stream.onDrain(() => drained.add(stream));
     }
-    const rooms = () => streams.map((stream) => stream.hasRoom?.());
+    const rooms = () => streams.map((stream) => stream.hasCapacity?.());
     streams[0]!.write(new Uint8Array(20_000));
     expect(rooms()).toEqual([false, true]);
     streams[0]!.write(new Uint8Array(50_000));
@@ -205,8 +205,8 @@ describe("while other clients fill the memory", () => {
   test("a stream has no room for a large message, and hears when to ask again", async () => {
     const { server, buffered } = await start(0);
     const stream = server.send(headers(1, "/test.Echo/Control")).seen.streams[0]!;
-    const rooms = [stream.hasRoom?.(), stream.hasRoom?.(9_000)];
-    stream.onDrain(() => rooms.push(stream.hasRoom?.(9_000)));
+    const rooms = [stream.hasCapacity?.(), stream.hasCapacity?.(9_000)];
+    stream.onDrain(() => rooms.push(stream.hasCapacity?.(9_000)));
     buffered.add(-30_000);
     server.connection.backpressure.wakeStreams();
     expect(rooms).toEqual([true, false, true]);

@@ -177,7 +177,7 @@ describe("RangeStream", () => {
     async (limit) => {
       // Room for an answer to `onDrain`, for the chunk, and after it. Then none for the next chunk.
       let roomCount = 0;
-      const stream = Object.assign(open(limit), { hasRoom: () => roomCount-- > 0 });
+      const stream = Object.assign(open(limit), { hasCapacity: () => roomCount-- > 0 });
       await settled();
       await ask(
         "DeleteRange",

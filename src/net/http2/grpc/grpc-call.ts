@@ -262,8 +262,8 @@ export class StreamingCall extends MessageCall implements StreamCall {
     return true;
   }
 
-  hasRoom(sizeBytes = 0): boolean {
-    return this.ended || this.owner.backpressure.hasRoom(this, sizeBytes);
+  hasCapacity(sizeBytes = 0): boolean {
+    return this.ended || this.owner.backpressure.hasCapacity(this, sizeBytes);
   }
 
   onMessage(callback: (message: Uint8Array) => void): void {

@@ -49,8 +49,8 @@ export class InterceptedStream implements StreamCall {
   get queuedBytes(): number {
     return this.#call.queuedBytes;
   }
-  hasRoom(sizeBytes?: number): boolean {
-    return this.#call.hasRoom?.(sizeBytes) ?? true;
+  hasCapacity(sizeBytes?: number): boolean {
+    return this.#call.hasCapacity?.(sizeBytes) ?? true;
   }
   metadata(name: string): string | undefined {
     return this.#call.metadata(name);

@@ -312,8 +312,8 @@ export class GatewayStream implements StreamCall {
   onDrain(callback: () => void): void {
     this.#replies.onDrain(callback);
   }
-  hasRoom(): boolean {
-    return this.#ended || this.#replies.hasRoom();
+  hasCapacity(): boolean {
+    return this.#ended || this.#replies.hasCapacity();
   }
   pause(): void {
     this.#source.pause();

@@ -95,7 +95,7 @@ function sinkOf(websocket: WebSocket): HttpSink {
   return {
     start: () => undefined,
     write: (text) => websocket.send(withoutLineBreak(text)),
-    hasRoom: () => websocket.isOpen,
+    hasCapacity: () => websocket.isOpen,
     hold: (bytes) => websocket.hold(bytes),
     end: () => websocket.close(),
     abort: () => websocket.close(closeCode.internalError, "Internal Server Error"),

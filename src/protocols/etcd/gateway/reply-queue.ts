@@ -62,13 +62,13 @@ export class ReplyQueue {
   }
 
   /** Checks for backpressure before a write, since other replies may fill the connection. */
-  hasRoom(): boolean {
-    const hasRoom = this.#sink.hasRoom();
-    if (!hasRoom) {
+  hasCapacity(): boolean {
+    const hasCapacity = this.#sink.hasCapacity();
+    if (!hasCapacity) {
       this.#isDrainDue = true;
       this.#waitsFor ??= "sink";
     }
-    return hasRoom;
+    return hasCapacity;
   }
 
   /** Ends the response after all replies and `lastText`. */
@@ -131,7 +131,10 @@ export class ReplyQueue {
     for (let count = 0; this.#waitsFor === undefined && this.#replies.length > 0; count++) {
       if (count === batchPiecesMax) {
         this.#awaitSlice();
-      } else if (!this.#sink.hasRoom() || !this.#writePiece(this.#replies.peek() as JsonReply)) {
+      } else if (
+        !this.#sink.hasCapacity() ||
+        !this.#writePiece(this.#replies.peek() as JsonReply)
+      ) {
         this.#waitsFor = "sink";
       }
     }

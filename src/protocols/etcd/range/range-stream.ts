@@ -159,7 +159,7 @@ class Chunks {
   }
 
   get #hasCapacity(): boolean {
-    return this.#call.hasRoom?.(this.#chunkBytes) !== false;
+    return this.#call.hasCapacity?.(this.#chunkBytes) !== false;
   }
 
   /** False if it does not fit. */

@@ -112,7 +112,7 @@ class WatchCall implements CallerWatchSink {
 
   /** The connection, which other streams share. It tells by a drain when to ask again. */
   get #isConnectionFull(): boolean {
-    return !this.#isClosed && this.#call.hasRoom?.() === false;
+    return !this.#isClosed && this.#call.hasCapacity?.() === false;
   }
 
   start(): void {

@@ -279,7 +279,7 @@ describe("streams of one HTTP/2 connection", () => {
     const [first, second] = watch.mock.calls.flat() as [StreamCall, StreamCall];
     const drained = new Promise<void>((resolve) => second.onDrain(resolve));
     first.write(Array<Uint8Array>(40).fill(event));
-    await until(() => second.hasRoom?.() === false);
+    await until(() => second.hasCapacity?.() === false);
     unread.resume();
     await drained;
   });
