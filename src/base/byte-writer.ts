@@ -60,7 +60,7 @@ export class ByteWriter {
     }
   }
 
-  /** Returns where the room for so many bytes begins. */
+  /** Reserves so many bytes, and returns their offset. */
   protected extend(count: number): number {
     const at = this.#length;
     this.#length += count;

@@ -1,8 +1,10 @@
 // base: ids, bytes, errors, limits and interfaces that every other folder may use.
 //
-// Rules: it imports nothing from outside this folder, no `node:` module, and uses neither a clock
+// Rules: it imports no other folder and no `node:` module, and uses neither a clock
 // nor random numbers except through `Clock` and `Rng`. Read next: ids.ts (which numbers are
 // counters and which are identities) and errors.ts (every error that a client can see).
+//
+// text/text-file.ts is imported directly, so that only its users load the package that it needs.
 
 export * from "./assert.ts";
 export * from "./bits.ts";

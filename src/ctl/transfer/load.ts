@@ -59,12 +59,12 @@ export async function runLoad(load: Load): Promise<LoadResult> {
     }
     const due =
       load.rate === undefined ? Number.POSITIVE_INFINITY : (elapsedMs / 1_000) * load.rate;
-    const room = Math.min(
+    const capacity = Math.min(
       load.concurrency - pending.size,
       due - issued,
       (load.count ?? Number.POSITIVE_INFINITY) - issued,
     );
-    for (let i = 0; i < room; i++) {
+    for (let i = 0; i < capacity; i++) {
       issued++;
       const one: Promise<void> = write().finally(() => pending.delete(one));
       pending.add(one);

@@ -49,7 +49,7 @@ class HttpConnection {
   }
 
   /** Resolves when all earlier replies have been sent; never if the client disconnects first. */
-  turn(response: ServerResponse): Promise<void> {
+  enqueue(response: ServerResponse): Promise<void> {
     const before = this.#lastReply;
     this.#waitingCount++;
     this.#pauseIfFull();
@@ -81,8 +81,8 @@ export class HttpConnections {
   }
 
   /** Replies on a connection are sequential: resolves when all before this one have been sent. */
-  turn(response: ServerResponse): Promise<void> | undefined {
-    return this.#of(response)?.turn(response);
+  enqueue(response: ServerResponse): Promise<void> | undefined {
+    return this.#of(response)?.enqueue(response);
   }
 
   watchedOf(response: ServerResponse): WatchedSocket | undefined {

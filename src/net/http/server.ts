@@ -58,9 +58,9 @@ export function createHttpServer(
         connections.send(response, errorReply(500, "Internal Server Error"));
       }
     };
-    const turn = connections.turn(response);
+    const earlierReplies = connections.enqueue(response);
     bodies.read(request, connections.watchedOf(response), (body) =>
-      serve(connections, handle, turn, body, response).catch(fail),
+      serve(connections, handle, earlierReplies, body, response).catch(fail),
     );
   };
   const server = createServer(
@@ -164,12 +164,12 @@ function lastResponse(request: IncomingMessage, socket: Duplex): ServerResponse 
 async function serve(
   connections: HttpConnections,
   handler: HttpHandlers["handle"],
-  turn: Promise<void> | undefined,
+  earlierReplies: Promise<void> | undefined,
   body: Buffer | undefined,
   response: ServerResponse,
 ): Promise<void> {
   const request = response.req;
-  await turn;
+  await earlierReplies;
   if (body === undefined) {
     response.shouldKeepAlive = false;
     connections.send(response, errorReply(413, "Request Entity Too Large"));

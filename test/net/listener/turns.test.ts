@@ -143,7 +143,7 @@ it("in a pipeline of HTTP/1.1, of which no more is read than can be answered soo
   const peer = await Peer.connect(Number(port));
   const get = (path: string): string =>
     `GET ${path} HTTP/1.1\r\nHost: ${host}\r\nPadding: ${"x".repeat(1_000)}\r\n\r\n`;
-  const read = vi.spyOn(HttpConnections.prototype, "turn");
+  const read = vi.spyOn(HttpConnections.prototype, "enqueue");
   const answered = vi.spyOn(ServerResponse.prototype, "end");
   const most = { answeredInTurn: 0, waiting: 0 };
   const look = (before: number): void => {

@@ -25,11 +25,11 @@ export async function* changesBetween(
   to: number,
 ): AsyncGenerator<ChangedKeys, void> {
   // Nothing was there at revision 1, and 0 would be read as the newest.
-  const olds = keysAt(client, span, Math.max(1, from));
-  const news = keysAt(client, span, to);
+  const earlierPairs = keysAt(client, span, Math.max(1, from));
+  const laterPairs = keysAt(client, span, to);
   let changed: Uint8Array[] = [];
   let deletes: Uint8Array[] = [];
-  let [old, young] = [await olds.next(), await news.next()];
+  let [old, young] = [await earlierPairs.next(), await laterPairs.next()];
   while (old.done !== true || young.done !== true) {
     const order = orderOf(old, young);
     if (order < 0 && old.done !== true) {
@@ -39,10 +39,10 @@ export async function* changesBetween(
       changed.push(young.value.key);
     }
     if (order <= 0) {
-      old = await olds.next();
+      old = await earlierPairs.next();
     }
     if (order >= 0) {
-      young = await news.next();
+      young = await laterPairs.next();
     }
     if (changed.length + deletes.length >= keysAtOnce) {
       yield { puts: await pairsAt(client, changed, to), deletes };

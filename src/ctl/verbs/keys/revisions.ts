@@ -63,9 +63,9 @@ async function* changesOf(
   span: KeySpan,
   revisions: { readonly before: number; readonly after: number },
 ): AsyncGenerator<Change, void> {
-  const olds = pairs(context, span, revisions.before);
-  const news = pairs(context, span, revisions.after);
-  let [old, young] = await Promise.all([olds.next(), news.next()]);
+  const earlierPairs = pairs(context, span, revisions.before);
+  const laterPairs = pairs(context, span, revisions.after);
+  let [old, young] = await Promise.all([earlierPairs.next(), laterPairs.next()]);
   while (old.done !== true || young.done !== true) {
     const order =
       old.done === true
@@ -80,10 +80,10 @@ async function* changesOf(
       yield { key, before, after };
     }
     if (order <= 0) {
-      old = await olds.next();
+      old = await earlierPairs.next();
     }
     if (order >= 0) {
-      young = await news.next();
+      young = await laterPairs.next();
     }
   }
 }
