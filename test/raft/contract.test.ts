@@ -39,9 +39,9 @@ describe("ready", () => {
     node.propose(utf8("b"));
     expect(node.hasReady(false)).toBe(false);
     expect(node.ready(false).persist).toBeUndefined();
-    expect(() => node.ready(true)).toThrow("a write is already out");
+    expect(() => node.ready(true)).toThrow("a write is already in flight");
     node.persisted();
-    expect(() => node.persisted()).toThrow("no write is out");
+    expect(() => node.persisted()).toThrow("no write is in flight");
     const second = node.ready(true);
     expect(second.persist?.entries.map((entry) => entry.index)).toEqual([4]);
     expect(second.committed.map((entry) => entry.index)).toEqual([3]);
