@@ -63,11 +63,11 @@ function apiOver(cold: ColdStore, pieceBytes: number): ApiContext {
     _linearizable: boolean,
     work: (state: StateReader) => unknown,
   ): unknown => cold.attempt(() => work(state as unknown as StateReader));
-  const answers = new RangeBudget(rangeLimits);
+  const rangeBudget = new RangeBudget(rangeLimits);
   const nextTimeSlice = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   return {
     handle: { read },
-    answers,
+    rangeBudget,
     nextTimeSlice,
     headerField: () => header,
   } as unknown as ApiContext;
