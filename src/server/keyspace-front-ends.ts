@@ -4,7 +4,7 @@ import type { Clock, MetricsRegistry, Rng } from "../base/index.ts";
 import { MemcachedExecutor, MemcachedFrontEnd } from "../protocols/memcached/index.ts";
 import type { QuorateNode } from "../node/index.ts";
 import { deferredFrontEnd, type FrontEnd } from "../net/listener/index.ts";
-import { createExecutor, RedisDoor, scriptRuntime } from "../protocols/redis/index.ts";
+import { createExecutor, RedisFrontEnd, scriptRuntime } from "../protocols/redis/index.ts";
 import type { Admission } from "../admission/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
@@ -50,7 +50,7 @@ export function makeKeyspaceFrontEnds(
   const servesRedis = config.redisOnClientUrls || config.listenRedisUrls.length > 0;
   const servesMemcached = config.memcachedOnClientUrls || config.listenMemcachedUrls.length > 0;
   const redis = servesRedis
-    ? new RedisDoor({
+    ? new RedisFrontEnd({
         ...shared,
         executor: createExecutor(node, rng, clock, scriptRuntime, {
           requestBytesMax: bytesMax,

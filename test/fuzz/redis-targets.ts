@@ -40,8 +40,8 @@ type Outcome = { readonly requests: readonly Request[]; readonly error: string |
 function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): Outcome {
   const parser = new RequestParser();
   parser.isTrusted = isTrusted;
-  const roomBytes = cuts.length === 0 ? Number.POSITIVE_INFINITY : 1 + cuts.length * 100;
-  parser.roomBytes = roomBytes;
+  const capacityBytes = cuts.length === 0 ? Number.POSITIVE_INFINITY : 1 + cuts.length * 100;
+  parser.capacityBytes = capacityBytes;
   const ends = [...new Set(cuts.map((cut) => cut % (bytes.length + 1)))].sort((a, b) => a - b);
   const found: Request[] = [];
   let error: string | undefined;
@@ -54,7 +54,7 @@ function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): 
         for (let next = parser.next(); next ?? parser.awaitedLength !== undefined;) {
           found.push(...(next === undefined ? [] : [next]));
           // Where the bytes come in pieces, so does the room for them.
-          parser.roomBytes = next === undefined ? 2 * parser.roomBytes : roomBytes;
+          parser.capacityBytes = next === undefined ? 2 * parser.capacityBytes : capacityBytes;
           next = parser.next();
         }
       }

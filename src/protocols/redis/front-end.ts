@@ -1,6 +1,7 @@
-// Redis' protocol as a door of the client port. On a shared address it takes connections that begin
-// with an array, as every client library sends, or with the plain line of a health check. On an
-// address of its own it takes everything.
+// The Redis front end: accepts connections from the listener, and closes them on shutdown.
+//
+// On a shared address it takes connections that begin with an array, as every client library sends,
+// or with the inline command of a health check. On an address of its own it takes all.
 
 import type { Socket } from "node:net";
 import type { FrontEnd, PipelineFlowControl, UnreadWatch } from "../../net/listener/index.ts";
@@ -36,7 +37,7 @@ function isHealthCheck(head: Uint8Array): boolean | undefined {
   return !/ HTTP\/\d\.\d\r?$/.test(latin1(head.subarray(0, end)));
 }
 
-export class RedisDoor implements FrontEnd {
+export class RedisFrontEnd implements FrontEnd {
   readonly hasSilentClients = true;
   readonly #services: Context;
   readonly #flow: PipelineFlowControl;
@@ -69,7 +70,7 @@ export class RedisDoor implements FrontEnd {
     });
   }
 
-  /** Answers what is under way, and takes no further requests. */
+  /** Answers the pending requests, and takes no further ones. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;

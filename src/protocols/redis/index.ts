@@ -23,7 +23,7 @@
 
 export { commands } from "./commands/index.ts";
 export type * from "./executor/contract.ts";
-export { RedisDoor } from "./front-end.ts";
+export { RedisFrontEnd } from "./front-end.ts";
 export { Inspection } from "./inspection.ts";
 export { createExecutor } from "./executor/executor.ts";
 export { redisTransaction, scriptRuntime } from "./operation.ts";

@@ -103,7 +103,7 @@ it("fails a transaction as a whole, with its messages, when a command is faulty"
   expect([await redis.run(leader, "EXISTS a b"), heard]).toEqual([[0], []]);
 });
 
-it("tells a follower of changes that has failed that it may have missed some", async () => {
+it("reports a gap to a change subscriber that has failed", async () => {
   const redis = await RedisCluster.start(3);
   const { leader, follower } = redis.cluster;
   const heard: string[] = [];

@@ -1,5 +1,5 @@
-// The words of ACL SETUSER, checked and brought into the spelling that the log has
-// (auth/acl-changes.ts). Texts have a character for each byte.
+// Parses the rules of ACL SETUSER, and normalizes them for the log (auth/acl-changes.ts). Strings
+// have a character for each byte.
 
 import { hash } from "node:crypto";
 import { totalLength } from "../../../base/index.ts";
@@ -15,7 +15,7 @@ export interface Modifier {
   readonly typed: string;
 }
 
-/** Every member works through them. It is more than a user may have. */
+/** Every member must apply them. It is more than one user may have. */
 const modifiersBytesMax = 20 * 1024;
 
 const syntax = "Syntax error";
@@ -61,8 +61,8 @@ function isKnown(fullName: string, specs: Specs): boolean {
   return missingCommands.has(fullName) || (specs.has(fullName) && isOpaque !== true);
 }
 
-/** Why a rule such as "+get", "-@admin" or "+select|0" cannot be. */
-function faultOfCommandRule(rule: string, specs: Specs): string | undefined {
+/** The error for an invalid rule such as "+get", "-@admin" or "+select|0". */
+function errorOfCommandRule(rule: string, specs: Specs): string | undefined {
   const name = rule.slice(1);
   if (name.startsWith("@")) {
     return name === "@all" || allCategories.some((each) => each === name.slice(1))
@@ -88,7 +88,7 @@ function faultOfCommandRule(rule: string, specs: Specs): string | undefined {
 function selectorWordOf(text: string, typed: string, specs: Specs): string {
   const lower = text.toLowerCase();
   if (/^[+-]/.test(text)) {
-    const fault = faultOfCommandRule(lower, specs);
+    const fault = errorOfCommandRule(lower, specs);
     if (fault !== undefined) {
       throw modifierError(typed, fault);
     }

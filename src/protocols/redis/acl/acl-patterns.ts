@@ -1,5 +1,5 @@
-// The rights of Quorate's roles as patterns of Redis' ACL, as far as these can tell them: single
-// names and prefixes, of channels and of the keys of database 0.
+// Shows the permissions of roles as ACL patterns, as far as these can express them: single names
+// and prefixes, of channels and of the keys of database 0.
 
 import { compareBytes, emptyBytes, equalBytes, prefixEnd } from "../../../base/index.ts";
 import { type Permission, PermissionType } from "../../../wire/index.ts";

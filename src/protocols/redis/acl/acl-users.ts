@@ -14,12 +14,12 @@ interface ShownUser {
 }
 
 const rootRole = "root";
-const allRights: AclSelector = { keys: ["~*"], channels: ["&*"], commands: ["+@all"] };
+const allPermissions: AclSelector = { keys: ["~*"], channels: ["&*"], commands: ["+@all"] };
 
 /** Undefined for no user, and for one with roles while authentication is off. */
 export function userOf(auth: AuthReader, name: string): ShownUser | undefined {
   if (!auth.enabled && name === defaultUser) {
-    return { flags: ["on", "nopass"], passwordHashes: [], selectors: [allRights] };
+    return { flags: ["on", "nopass"], passwordHashes: [], selectors: [allPermissions] };
   }
   const user = auth.user(name);
   if (user?.acl !== undefined) {
@@ -40,7 +40,7 @@ export function userOf(auth: AuthReader, name: string): ShownUser | undefined {
     channels: channelPatterns(permissions),
     commands: ["+@all", "-@admin"],
   };
-  const selectors = [user.roles.includes(rootRole) ? allRights : selector];
+  const selectors = [user.roles.includes(rootRole) ? allPermissions : selector];
   return { flags: ["on"], passwordHashes: [], selectors };
 }
 

@@ -1,12 +1,12 @@
-// Who may subscribe: whoever may read the channel's name among the keys of a role. With a pattern a
-// client may hear all channels that begin like it.
+// The key range that a user with roles must be permitted to read to subscribe to a channel. For a
+// pattern it covers all channels with the pattern's literal prefix.
 
 import { prefixEnd } from "../../../base/index.ts";
 import type { KeyRange } from "../../../node/handle.ts";
 import { rangeOfChannel } from "../commands/rights.ts";
 import type { SubscriptionKind } from "../executor/contract.ts";
 
-/** Where a pattern stops to be the text itself: at a star, `?`, `[` or a backslash. */
+/** What ends the literal prefix: a star, `?`, `[` or a backslash. */
 const wildcards = new Set([0x2a, 0x3f, 0x5b, 0x5c]);
 
 export function rangeOfSubscription(kind: SubscriptionKind, name: Uint8Array): KeyRange {

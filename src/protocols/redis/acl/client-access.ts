@@ -33,7 +33,7 @@ export class ClientAccess extends ConnectedClient {
     return this.hasLostUser ? new Acl({ user, selectors: [] }) : aclOf(this.#node.auth, user);
   }
 
-  /** Such a user was deleted, or takes no strangers any more. */
+  /** Its ACL user was deleted, or is the default user and now needs a password. */
   get hasLostUser(): boolean {
     return this.aclLogin?.isVoid(this.#node.auth) === true;
   }
@@ -58,7 +58,7 @@ export class ClientAccess extends ConnectedClient {
     return Object.assign(sent, { recheck });
   }
 
-  /** The name that Redis has for it. */
+  /** The name of its user, as Redis shows it. */
   get user(): string {
     const isKnown = this.#node.auth.enabled && this.isLoggedIn;
     return this.aclLogin?.user ?? (isKnown ? this.caller.user : defaultUser);
@@ -122,8 +122,8 @@ export class ClientAccess extends ConnectedClient {
     return this.hasLostUser && this.#node.auth.user(this.user) === undefined;
   }
 
-  /** Logs a stranger in as the default user, if that is open. Only before a request is checked. */
-  admitStranger(): void {
+  /** Logs an anonymous client in as the default user, if that needs no password. */
+  logInAsDefault(): void {
     const { auth } = this.#node;
     if (auth.enabled && this.login === undefined && !this.isLoggedIn) {
       this.login = AclLogin.whileOpen(auth, defaultUser);

@@ -177,7 +177,7 @@ function publish(logged: Command): SessionCommandDefinition {
     execute: async ({ access }, args, { commands, executor, subscriptions }) => {
       const [channel = new Uint8Array(0), text = channel] = args;
       const message = { channel, text, isSharded };
-      const own = subscriptions.countInTurn(() => subscriptions.receivers(message));
+      const own = subscriptions.countInOrder(() => subscriptions.receivers(message));
       const command = access.checked<DataCommand>(
         { databaseIndex: 0, name, args },
         commands.named(name),
@@ -188,7 +188,7 @@ function publish(logged: Command): SessionCommandDefinition {
         return reply;
       }
       // By now the others have told of those who subscribed before the message was sent.
-      const others = subscriptions.countInTurn(() => subscriptions.remote.receivers(message));
+      const others = subscriptions.countInOrder(() => subscriptions.remote.receivers(message));
       return (await own) + (await others);
     },
   };

@@ -6,7 +6,7 @@ import { isPublishing, publishingCommandOf, usesShardChannels } from "../command
 import type { CalledLine } from "../commands/scripts/called-commands.ts";
 import { calledCommand } from "../commands/spec.ts";
 import { errorReplyOf } from "../errors.ts";
-import { reachOf } from "../executor/command-cost.ts";
+import { estimatedCostOf } from "../executor/command-cost.ts";
 import type { DataCommand, Message } from "../executor/contract.ts";
 import { type Answer, Pushes } from "../resp/answer.ts";
 import { ErrorReply, nullArray, type Reply } from "../resp/reply.ts";
@@ -93,7 +93,7 @@ export function takeTransaction(
     if (queued.execute !== undefined && !isPublishing(spec)) {
       return undefined;
     }
-    leftBytes -= reachOf(command);
+    leftBytes -= estimatedCostOf(command);
     if (leftBytes < 0) {
       return undefined;
     }
@@ -104,7 +104,7 @@ export function takeTransaction(
     return undefined;
   }
   session.transaction = undefined;
-  monitors.tellTransaction(session, taken);
+  monitors.feedTransaction(session, taken);
   return taken;
 }
 
@@ -115,7 +115,7 @@ function endTransaction(session: Session, monitors: Monitors): QueuedCommands {
   if (transaction?.isBroken === false) {
     return transaction;
   }
-  monitors.tellTransaction(session, []);
+  monitors.feedTransaction(session, []);
   if (transaction === undefined) {
     throw new ErrorReply("ERR EXEC without MULTI");
   }
@@ -191,14 +191,14 @@ async function execute(
             messages,
             areStillMissing,
           );
-      blocked.supply(onData);
+      blocked.signalReady(onData);
       replies = await running;
     }
   } finally {
     watched.clear();
     // Nothing was done, so SELECT was not either.
     session.databaseIndex = replies === undefined ? databaseBefore : session.databaseIndex;
-    monitors.tellTransaction(session, replies === undefined ? [] : lines);
+    monitors.feedTransaction(session, replies === undefined ? [] : lines);
   }
   const elapsedMs = performance.now() - sinceMs;
   session.runsScripts = false;
@@ -206,7 +206,7 @@ async function execute(
     return nullArray;
   }
   for (const [queued, { message }] of published) {
-    const count = await subscriptions.countInTurn(() => subscriptions.allReceivers(message));
+    const count = await subscriptions.countInOrder(() => subscriptions.allReceivers(message));
     recorder.started(queued.name);
     recorder.answered(session, queued, count, elapsedMs);
     chosen.set(queued, count);

@@ -1,22 +1,22 @@
-// Clients of this member that wait for an element: BLPOP, BZPOPMIN and the like.
+// The clients of this member that are blocked in BLPOP, BZPOPMIN, XREAD and the like.
 //
-// A client tries to get something when it comes. If there is nothing, the log gives it a place in
-// the line of each of its keys, behind the clients that came before it on all members
-// (blocking/waiting-lines.ts). Every member hears of all changes in the order of the log: what
-// came into a key, and whose turn it is. The member of that client makes it try again, and only
-// this try can take the element. So nothing is taken for a client whose member is gone.
+// A client first makes an attempt. If it finds nothing, the log gives it a ticket in the replicated
+// wait queue of each of its keys, behind the earlier clients of all members. Every member sees in
+// log order what is pushed and who is first. The member of that client makes another attempt for
+// it, and only that attempt can take the element. So nothing is taken for a client whose member is
+// down.
 //
-// When a command of this member brings something for a client of this member, the try follows in
-// the same entry of the log (`supply`). Then nobody sees the element in between, as in Redis.
+// If a command of this member pushes something for a client of this member, the attempt follows in
+// the same entry of the log (`signalReady`). Then nobody sees the element in between, as in Redis.
 //
-// If the first client does not take what is there, others pass it: they give its member some time,
-// make sure that there is a leader, and give it the same time again. Then the clients of that
-// member lose all their places. If it was only slow, it asks for them again, with the old tickets.
+// If the first client does not take its element, other members skip it: they wait a grace period,
+// make sure that there is a leader, and wait again. The clients of that member then lose all their
+// positions. If it was only slow, it rejoins with the old tickets.
 //
-// XREAD without a group needs no line, as all its clients get the same.
+// XREAD without a group needs no replicated queue, as all its clients get the same.
 //
-// A client makes one try at a time, so it never takes two elements. It may go while its try is on
-// the way to the log, or get a timeout. What the try pops then goes back (returned-elements.ts).
+// A client has one attempt pending at most, so it never takes two elements. If it disconnects or
+// times out meanwhile, what the attempt pops is put back (returned-elements.ts).
 
 import { afterAtLeast, type Clock, PassingMap, system } from "../../../base/index.ts";
 import { isNothing, type TurnReply } from "../commands/blocking/turns.ts";
@@ -34,13 +34,13 @@ import type {
   WaitQueueLog,
 } from "../executor/contract.ts";
 import { ErrorReply, nullArray, type Reply } from "../resp/reply.ts";
-import { Lines, type LocalLine } from "./lines.ts";
+import { LocalQueues, type LocalQueue } from "./local-queues.ts";
 import { ReturnedElements } from "./returned-elements.ts";
-import { departures, type Supply, supplyOf, vain } from "./supplies.ts";
+import { keyRemovalEvents, type ReadyKey, readyKeyOf, irrelevantEvents } from "./ready-keys.ts";
 import { type BlockedClient, isReader, type Outcome, Waiter } from "./waiter.ts";
 
-/** For the first client of a line to take what is there. It has this time twice. */
-const patienceMs = 500;
+/** For the first client of a queue to take its element. It is granted twice. */
+const graceMs = 500;
 
 type BlockingParts = Pick<Executor, "commands" | "changes" | "waitQueues" | "pause">;
 
@@ -51,13 +51,13 @@ export class BlockedClients {
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
   readonly #pause: Pick<Pause, "forWrites">;
   readonly #waiters = new PassingMap<BlockedClient, Waiter>();
-  readonly #lines = new Lines<Waiter>();
+  readonly #queues = new LocalQueues<Waiter>();
   readonly #byTicket = new PassingMap<number, Waiter>();
-  /** Lines that clients have left. Many leave at a time, and then all others are looked at. */
-  #left = new Set<LocalLine<Waiter>>();
+  /** Queues that clients have left. Many leave at once, so they are served in a microtask. */
+  #vacated = new Set<LocalQueue<Waiter>>();
   readonly #returned: ReturnedElements;
-  /** From the first wait on, for good: a failed try may still be executed much later. */
-  #isFollowing = false;
+  /** It never unsubscribes: a failed attempt may still be applied much later. */
+  #isSubscribed = false;
 
   constructor(
     { commands, changes, waitQueues, pause }: BlockingParts,
@@ -71,7 +71,7 @@ export class BlockedClients {
     this.#pause = pause;
   }
 
-  /** How many wait. */
+  /** The number of blocked clients. */
   get count(): number {
     let count = 0;
     for (const { isBlocked } of this.#waiters.values()) {
@@ -80,15 +80,15 @@ export class BlockedClients {
     return count;
   }
 
-  /** For how many keys. */
+  /** The number of keys that they wait for. */
   get keyCount(): number {
-    return this.#lines.keyCount;
+    return this.#queues.keyCount;
   }
 
-  /** For how many of these a consumer group is read, whose clients hear when the key is gone. */
+  /** The number of keys with a blocked XREADGROUP, which fails when its key is deleted. */
   get groupKeyCount(): number {
-    const ofGroups = [...this.#lines.all()].filter(
-      ({ foremost }) => foremost?.wait.consumerGroup !== undefined,
+    const ofGroups = [...this.#queues.all()].filter(
+      ({ head }) => head?.wait.consumerGroup !== undefined,
     );
     return new Set(ofGroups.map(({ name }) => name)).size;
   }
@@ -101,74 +101,78 @@ export class BlockedClients {
   run(client: BlockedClient, command: DataCommand, wait: Wait): Promise<Outcome> {
     const waiter = new Waiter(client, command, wait);
     this.#waiters.set(client, waiter);
-    if (!this.#isFollowing) {
-      this.#isFollowing = true;
+    if (!this.#isSubscribed) {
+      this.#isSubscribed = true;
       this.#changes.subscribe((changes, isLate = false) => {
-        this.#returned.hear(changes, isLate);
+        this.#returned.onChanges(changes, isLate);
         if (this.#waiters.size > 0) {
           this.#onChanges(changes);
         }
       });
     }
     const { databaseIndex } = command;
-    const lines = wait.keys.map((key) => this.#lines.join(waiter, databaseIndex, key));
-    waiter.lines = lines.length === 1 ? lines : [...new Set(lines)];
+    const queues = wait.keys.map((key) => this.#queues.join(waiter, databaseIndex, key));
+    waiter.queues = queues.length === 1 ? queues : [...new Set(queues)];
     if (wait.timeoutMs !== Number.POSITIVE_INFINITY) {
       waiter.timer = afterAtLeast(this.#clock, wait.timeoutMs, () => this.#end(waiter, nullArray));
     }
-    void (isReader(waiter) ? this.#beginReading(waiter) : this.#take(waiter));
+    void (isReader(waiter) ? this.#beginReading(waiter) : this.#attempt(waiter));
     return waiter.resolved;
   }
 
-  /** To be called right after commands were given to the log. */
-  supply(commands: readonly DataCommand[]): void {
+  /** Call it right after proposing commands: it starts attempts for the keys that they push to. */
+  signalReady(commands: readonly DataCommand[]): void {
     if (this.#waiters.size === 0) {
       return;
     }
-    let counts: Map<LocalLine<Waiter>, number> | undefined;
+    let counts: Map<LocalQueue<Waiter>, number> | undefined;
     for (const command of commands) {
-      const supply = supplyOf(command);
-      if (supply === undefined) {
+      const ready = readyKeyOf(command);
+      if (ready === undefined) {
         continue;
       }
-      for (const line of this.#linesFor(supply)) {
+      for (const queue of this.#queuesFor(ready)) {
         counts ??= new Map();
-        counts.set(line, (counts.get(line) ?? 0) + supply.count);
+        counts.set(queue, (counts.get(queue) ?? 0) + ready.count);
       }
     }
-    // Tries that are under way stand before these commands in the log, and get nothing of them.
-    counts?.forEach((count, line) => line.restingFor(count).forEach((each) => this.#wake(each)));
+    // Pending attempts precede these commands in the log, and get nothing of them.
+    counts?.forEach((count, queue) =>
+      queue.idleWaitersFor(count).forEach((each) => this.#wake(each)),
+    );
   }
 
-  /** After a try that may move an element. Many find none, so they all wake the same client. */
-  #passOn(command: DataCommand): void {
-    const supply = supplyOf(command);
-    for (const { first, foremost } of supply ? this.#linesFor(supply) : []) {
-      this.#wake(this.#byTicket.get(first?.ticket ?? 0) ?? foremost);
+  /**
+   * After an attempt that may move an element. Many find none, so they all wake the same client.
+   */
+  #wakeDestination(command: DataCommand): void {
+    const ready = readyKeyOf(command);
+    for (const { first, head } of ready ? this.#queuesFor(ready) : []) {
+      this.#wake(this.#byTicket.get(first?.ticket ?? 0) ?? head);
     }
   }
 
-  /** Those in which no client of another member is known to be the first. */
-  #linesFor({ databaseIndex, key, type }: Supply): readonly LocalLine<Waiter>[] {
-    const lines: LocalLine<Waiter>[] = [];
-    for (const line of this.#lines.of(databaseIndex, key)) {
-      const { first, purpose } = line;
+  /** The queues whose first client is not known to be of another member. */
+  #queuesFor({ databaseIndex, key, type }: ReadyKey): readonly LocalQueue<Waiter>[] {
+    const queues: LocalQueue<Waiter>[] = [];
+    for (const queue of this.#queues.of(databaseIndex, key)) {
+      const { first, purpose } = queue;
       const isOwn = first === undefined || first.member === this.#log.memberStart;
       if (isOwn && purpose?.startsWith(type) === true) {
-        lines.push(line);
+        queues.push(queue);
       }
     }
-    return lines;
+    return queues;
   }
 
   #wake(waiter: Waiter | undefined): void {
-    if (waiter?.isTrying === false) {
-      void this.#take(waiter);
+    if (waiter?.isAttempting === false) {
+      void this.#attempt(waiter);
     }
   }
 
   /**
-   * Ends its wait with `reply`, also in its first try. Resolves with whether that was its reply.
+   * Unblocks it with `reply`, even in its first attempt. Resolves with whether that was its reply.
    */
   async unblock(client: BlockedClient, reply: Reply): Promise<boolean> {
     const waiter = this.#waiters.get(client);
@@ -179,7 +183,7 @@ export class BlockedClients {
     return (await waiter.resolved) === reply;
   }
 
-  /** Of a connection that shall close; it still gets the answer that is under way. */
+  /** For a connection that is ending; it still gets the reply to a pending attempt. */
   forget(client: BlockedClient): void {
     const waiter = this.#waiters.get(client);
     if (waiter !== undefined) {
@@ -187,18 +191,18 @@ export class BlockedClients {
     }
   }
 
-  /** Of a connection that is closed: what is popped for it meanwhile goes back. */
+  /** For a closed connection: what a pending attempt pops is put back. */
   lose(client: BlockedClient): void {
     const waiter = this.#waiters.get(client);
     if (waiter !== undefined) {
-      waiter.isLost = true;
+      waiter.isDisconnected = true;
       this.#end(waiter, undefined);
     }
   }
 
-  /** Now, or when it is known that the try under way has found nothing. */
+  /** Ends the wait now, or once the pending attempt has found nothing. */
   #end(waiter: Waiter, outcome: Outcome): void {
-    if (waiter.isTrying) {
+    if (waiter.isAttempting) {
       waiter.ending ??= { outcome };
     } else {
       this.#leave(waiter, outcome);
@@ -206,35 +210,35 @@ export class BlockedClients {
   }
 
   #leave(waiter: Waiter, outcome: Outcome): void {
-    const { client, timer, lines, ticket } = waiter;
+    const { client, timer, queues, ticket } = waiter;
     timer?.cancel();
     waiter.claimTimer?.cancel();
     this.#waiters.delete(client);
-    const isFirstToLeave = this.#left.size === 0;
-    for (const line of lines) {
-      const wasFirst = line.firstClaimerLike(waiter) === waiter;
-      this.#lines.leave(waiter, line);
-      this.#left.add(line);
-      const next = line.firstClaimerLike(waiter);
+    const isFirstToLeave = this.#vacated.size === 0;
+    for (const queue of queues) {
+      const wasFirst = queue.firstClaimerLike(waiter) === waiter;
+      this.#queues.leave(waiter, queue);
+      this.#vacated.add(queue);
+      const next = queue.firstClaimerLike(waiter);
       if (wasFirst && next !== undefined) {
-        this.#tryAgain(next);
+        this.#retry(next);
       }
     }
     if (ticket !== 0) {
-      this.#number(waiter, 0);
-      this.#log.leave(lines.map((line) => ({ ticket, ...placeIn(line) })));
+      this.#setTicket(waiter, 0);
+      this.#log.leave(queues.map((queue) => ({ ticket, ...queueIdOf(queue) })));
     }
     waiter.resolve(outcome);
     if (isFirstToLeave) {
       queueMicrotask(() => {
-        const left = this.#left;
-        this.#left = new Set();
+        const left = this.#vacated;
+        this.#vacated = new Set();
         this.#serve(left);
       });
     }
   }
 
-  #number(waiter: Waiter, ticket: number): void {
+  #setTicket(waiter: Waiter, ticket: number): void {
     this.#byTicket.delete(waiter.ticket);
     waiter.ticket = ticket;
     if (ticket !== 0) {
@@ -242,150 +246,152 @@ export class BlockedClients {
     }
   }
 
-  #onChanges({ events, lines: news }: Changes): void {
-    const touched = new Set<LocalLine<Waiter>>();
+  #onChanges({ events, lines: queueChanges }: Changes): void {
+    const touched = new Set<LocalQueue<Waiter>>();
     for (const { eventClass, event, databaseIndex, key } of events) {
-      if (vain.has(event)) {
+      if (irrelevantEvents.has(event)) {
         continue;
       }
       if (event === "xnack") {
-        for (const line of this.#lines.of(databaseIndex, key)) {
-          line.firstClaimers().forEach((waiter) => this.#tryAgain(waiter));
+        for (const queue of this.#queues.of(databaseIndex, key)) {
+          queue.firstClaimers().forEach((waiter) => this.#retry(waiter));
         }
         continue;
       }
-      const isDeparture = departures.has(event);
+      const isRemoval = keyRemovalEvents.has(event);
       const isAnyKey = eventClass === "-";
-      for (const line of isAnyKey ? this.#lines.all() : this.#lines.of(databaseIndex, key)) {
-        if (!isDeparture || line.foremost?.wait.consumerGroup !== undefined) {
-          line.turns = Math.max(1, line.turns);
-          touched.add(line);
+      for (const queue of isAnyKey ? this.#queues.all() : this.#queues.of(databaseIndex, key)) {
+        if (!isRemoval || queue.head?.wait.consumerGroup !== undefined) {
+          queue.readyCount = Math.max(1, queue.readyCount);
+          touched.add(queue);
         }
       }
       if (isAnyKey && event === "restore") {
-        // This member was not told what happened to the lines.
-        this.#forgetTurns(undefined);
-        this.#joinAgain();
+        // A snapshot was installed, so the changes of the queues are unknown.
+        this.#forgetFirst(undefined);
+        this.#rejoin();
       }
     }
-    if (news !== undefined) {
-      this.#hear(news, touched);
+    if (queueChanges !== undefined) {
+      this.#onQueueChanges(queueChanges, touched);
     }
     this.#serve(touched);
   }
 
-  #hear({ changed, passed }: LineNews, touched: Set<LocalLine<Waiter>>): void {
+  #onQueueChanges({ changed, passed }: LineNews, touched: Set<LocalQueue<Waiter>>): void {
     for (const member of passed) {
-      this.#forgetTurns(member).forEach((line) => touched.add(line));
+      this.#forgetFirst(member).forEach((queue) => touched.add(queue));
       if (member === this.#log.memberStart) {
-        this.#joinAgain();
+        this.#rejoin();
       }
     }
     for (const state of changed) {
-      const line = this.#lines.find(state);
+      const queue = this.#queues.find(state);
       const { first, turns } = state;
-      if (line !== undefined) {
-        line.first = first;
-        line.nextTicket = state.nextTicket;
-        line.turns = turns;
-        line.available = state.available;
-        touched.add(line);
+      if (queue !== undefined) {
+        queue.first = first;
+        queue.nextTicket = state.nextTicket;
+        queue.readyCount = turns;
+        queue.available = state.available;
+        touched.add(queue);
       } else if (turns > 0 && first?.member === this.#log.memberStart) {
-        // The log had given a place to a client that was gone, and has not heard of that.
+        // The log gave a ticket to a client that had already gone.
         this.#log.leave([{ ...state, ticket: first.ticket }]);
       }
     }
   }
 
-  /** Where it was the turn of a client of `member`, or of anybody. Returns these lines. */
-  #forgetTurns(member: string | undefined): readonly LocalLine<Waiter>[] {
-    const lines = [...this.#lines.all()].filter(
+  /** Forgets the first client where it is of `member`, or of any. Returns these queues. */
+  #forgetFirst(member: string | undefined): readonly LocalQueue<Waiter>[] {
+    const queues = [...this.#queues.all()].filter(
       ({ first }) => first !== undefined && first.member === (member ?? first.member),
     );
-    for (const line of lines) {
-      line.first = undefined;
-      line.nextTicket = undefined;
+    for (const queue of queues) {
+      queue.first = undefined;
+      queue.nextTicket = undefined;
     }
-    return lines;
+    return queues;
   }
 
-  /** All clients have lost their places, as far as is known. */
-  #joinAgain(): void {
+  /** All clients may have lost their positions. */
+  #rejoin(): void {
     for (const waiter of this.#waiters.values()) {
       if (!isReader(waiter)) {
-        this.#tryAgain(waiter);
+        this.#retry(waiter);
       }
     }
   }
 
   #onClaimDue(waiter: Waiter): void {
-    if (waiter.lines.some((line) => line.firstClaimerLike(waiter) === waiter)) {
-      this.#tryAgain(waiter);
+    if (waiter.queues.some((queue) => queue.firstClaimerLike(waiter) === waiter)) {
+      this.#retry(waiter);
     }
   }
 
-  #tryAgain(waiter: Waiter): void {
-    waiter.mustTryAgain = true;
+  #retry(waiter: Waiter): void {
+    waiter.mustRetry = true;
     this.#wake(waiter);
   }
 
-  /** Lets those try whose turn it is, if there may be something and they do not try already. */
-  #serve(lines: Iterable<LocalLine<Waiter>>): void {
-    for (const line of lines) {
-      const { foremost } = line;
-      if (line.turns === 0 || foremost === undefined) {
+  /** Starts attempts for the first clients of the queues that may have something for them. */
+  #serve(queues: Iterable<LocalQueue<Waiter>>): void {
+    for (const queue of queues) {
+      const { head } = queue;
+      if (queue.readyCount === 0 || head === undefined) {
         continue;
       }
-      if (line.purpose !== undefined) {
-        this.#serveFirst(line, foremost);
-      } else if (!foremost.isTrying) {
-        void this.#readAgain(foremost, line);
+      if (queue.purpose !== undefined) {
+        this.#serveFirst(queue, head);
+      } else if (!head.isAttempting) {
+        void this.#readAgain(head, queue);
       }
     }
   }
 
-  #serveFirst(line: LocalLine<Waiter>, foremost: Waiter): void {
-    const { first } = line;
+  #serveFirst(queue: LocalQueue<Waiter>, head: Waiter): void {
+    const { first } = queue;
     if (first !== undefined && first.member !== this.#log.memberStart) {
-      if (!line.isWatched) {
-        void this.#watch(line, first);
+      if (!queue.isWatched) {
+        void this.#watch(queue, first);
       }
       return;
     }
-    const next = first === undefined ? foremost : this.#byTicket.get(first.ticket);
+    const next = first === undefined ? head : this.#byTicket.get(first.ticket);
     if (next === undefined) {
-      // The client is gone, or it was not told its ticket yet.
-      if (first !== undefined && ![...line.waiters].some(({ isTrying }) => isTrying)) {
-        this.#log.leave([{ ...placeIn(line), ticket: first.ticket }]);
+      // The client is gone, or has not got its ticket yet.
+      if (first !== undefined && ![...queue.waiters].some(({ isAttempting }) => isAttempting)) {
+        this.#log.leave([{ ...queueIdOf(queue), ticket: first.ticket }]);
       }
       return;
     }
     this.#wake(next);
-    // `next` has used one of the turns, even if it did not come first to this member.
-    const turns = next === foremost ? line.turns : line.turns - 1;
-    line.foremostOf(turns).forEach((waiter) => this.#wake(waiter));
+    // `next` is one of the ready clients, even if it is not the head on this member.
+    const count = next === head ? queue.readyCount : queue.readyCount - 1;
+    queue.firstWaiters(count).forEach((waiter) => this.#wake(waiter));
   }
 
-  /** Passes the first client of a line, another member's, if it does not take what is there. */
-  async #watch(line: LocalLine<Waiter>, first: NonNullable<LineState["first"]>): Promise<void> {
-    const isStuck = (): boolean => line.turns > 0 && line.first?.ticket === first.ticket;
+  /**
+   * Skips the first client of a queue, which is another member's, if it does not take its element.
+   */
+  async #watch(queue: LocalQueue<Waiter>, first: NonNullable<LineState["first"]>): Promise<void> {
+    const isStuck = (): boolean => queue.readyCount > 0 && queue.first?.ticket === first.ticket;
     const time = (): Promise<void> =>
-      new Promise((resolve) => void this.#clock.after(patienceMs, resolve));
-    line.isWatched = true;
+      new Promise((resolve) => void this.#clock.after(graceMs, resolve));
+    queue.isWatched = true;
     await time();
-    if (isStuck() && (await this.#hasLeader(line))) {
+    if (isStuck() && (await this.#hasLeader(queue))) {
       await time();
       if (isStuck()) {
-        this.#log.skip({ ...placeIn(line), ...first });
+        this.#log.skip({ ...queueIdOf(queue), ...first });
       }
     }
-    line.isWatched = false;
-    this.#lines.tidy(line);
-    this.#serve([line]);
+    queue.isWatched = false;
+    this.#queues.prune(queue);
+    this.#serve([queue]);
   }
 
-  /** While there is none, nobody can take anything. */
-  async #hasLeader({ databaseIndex, key }: LocalLine<Waiter>): Promise<boolean> {
+  /** Without a leader nobody can take anything. */
+  async #hasLeader({ databaseIndex, key }: LocalQueue<Waiter>): Promise<boolean> {
     try {
       await this.#commands.run(system, [{ databaseIndex, name: "type", args: [key] }]);
       return true;
@@ -395,55 +401,55 @@ export class BlockedClients {
     }
   }
 
-  /** Tries to get something from all keys of the client for which it is its turn. */
-  async #take(waiter: Waiter): Promise<void> {
+  /** Tries to take an element from the keys in whose queues the client is first. */
+  async #attempt(waiter: Waiter): Promise<void> {
     const { command, ticket } = waiter;
-    waiter.isTrying = true;
-    waiter.mustTryAgain = false;
+    waiter.isAttempting = true;
+    waiter.mustRetry = false;
     waiter.claimTimer?.cancel();
     const reply = await this.#run(waiter, { ticket, ...command });
     if (Array.isArray(reply)) {
       const [answer, nextTicket, retryMs] = reply as unknown as TurnReply;
-      this.#number(waiter, nextTicket);
+      this.#setTicket(waiter, nextTicket);
       if (retryMs !== undefined) {
         waiter.claimTimer = afterAtLeast(this.#clock, retryMs, () => this.#onClaimDue(waiter));
       }
-      this.#conclude(waiter, answer);
+      this.#onReply(waiter, answer);
     } else {
-      this.#conclude(waiter, reply);
+      this.#onReply(waiter, reply);
     }
   }
 
   async #beginReading(waiter: Waiter): Promise<void> {
     const { client, command, wait } = waiter;
-    waiter.isTrying = true;
+    waiter.isAttempting = true;
     if (wait.fromNow !== undefined) {
       try {
         const { questions, fixed } = wait.fromNow;
         const asked = questions.map(([name, ...args]) => ({ ...command, name, args }));
         waiter.wait = fixed(await this.#commands.run(client.caller, asked));
       } catch (error) {
-        this.#conclude(waiter, errorReplyOf(error));
+        this.#onReply(waiter, errorReplyOf(error));
         return;
       }
     }
-    this.#conclude(waiter, await this.#read(waiter, waiter.lines));
+    this.#onReply(waiter, await this.#read(waiter, waiter.queues));
   }
 
-  async #readAgain(waiter: Waiter, line: LocalLine<Waiter>): Promise<void> {
-    const reply = await this.#read(waiter, [line]);
+  async #readAgain(waiter: Waiter, queue: LocalQueue<Waiter>): Promise<void> {
+    const reply = await this.#read(waiter, [queue]);
     // A key of another type is as good as none.
     const isOther = reply instanceof ErrorReply && reply.message === wrongType.message;
-    this.#conclude(waiter, isOther ? null : reply);
+    this.#onReply(waiter, isOther ? null : reply);
   }
 
-  #read(waiter: Waiter, lines: readonly LocalLine<Waiter>[]): Promise<Reply> {
+  #read(waiter: Waiter, queues: readonly LocalQueue<Waiter>[]): Promise<Reply> {
     const { command, wait } = waiter;
-    waiter.isTrying = true;
-    for (const line of lines) {
-      line.turns = 0;
+    waiter.isAttempting = true;
+    for (const queue of queues) {
+      queue.readyCount = 0;
     }
-    return this.#run(waiter, { ...command, args: wait.argsFor(lines.map(({ key }) => key)) });
+    return this.#run(waiter, { ...command, args: wait.argsFor(queues.map(({ key }) => key)) });
   }
 
   /** Null when the wait has ended before. */
@@ -459,32 +465,32 @@ export class BlockedClients {
       }
       const onExecuted = client.tracked?.begin([command]);
       const replies = this.#commands.run(client.caller, [command], onExecuted);
-      this.#passOn(command);
+      this.#wakeDestination(command);
       return (await replies)[0] as Reply;
     } catch (error) {
       return errorReplyOf(error);
     }
   }
 
-  #conclude(waiter: Waiter, reply: Reply): void {
-    waiter.isTrying = false;
+  #onReply(waiter: Waiter, reply: Reply): void {
+    waiter.isAttempting = false;
     if (!isNothing(reply)) {
-      this.#returned.settle(reply, !waiter.isLost);
+      this.#returned.settle(reply, !waiter.isDisconnected);
       this.#leave(waiter, reply);
     } else if (waiter.ending !== undefined) {
       this.#leave(waiter, waiter.ending.outcome);
     } else {
       waiter.isBlocked = true;
       waiter.client.tracked?.end();
-      if (waiter.mustTryAgain) {
-        void this.#take(waiter);
+      if (waiter.mustRetry) {
+        void this.#attempt(waiter);
       } else {
-        this.#serve(waiter.lines);
+        this.#serve(waiter.queues);
       }
     }
   }
 }
 
-function placeIn({ databaseIndex, key, purpose = "" }: LocalLine<Waiter>): Line {
+function queueIdOf({ databaseIndex, key, purpose = "" }: LocalQueue<Waiter>): Line {
   return { databaseIndex, key, purpose };
 }

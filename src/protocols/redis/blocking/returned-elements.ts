@@ -1,12 +1,12 @@
-// Puts back what was popped for a client that had gone, or had got a timeout: somebody else shall
-// get it. The member does so in its own name, since the client may have lost its rights. What was
-// moved stays where it is: others may have seen it there.
+// Puts back elements that were popped for a client that had disconnected or timed out, so that
+// another one gets them. The member does so as `system`, since the client may have lost its
+// permissions. A moved element stays where it is: others may have seen it there.
 //
 // Nothing goes back into a key that was discarded since the pop (keyspace/reservations.ts). Almost
-// every pop is received, so it leaves no trace in the data. The member hears of all discards in the
-// order of the log instead, and covers what it has not heard yet by a reservation: it reserves the
-// key, and if it has heard of no discard up to that entry, sends the element with the reservation.
-// Every member then decides alike whether that still holds.
+// every pop is received, so it leaves no trace in the data. Instead the member follows all discards
+// in log order, and covers those it has not applied yet by a reservation: it reserves the key, and
+// if it has seen no discard up to that entry, proposes the element with the reservation. Every
+// member then decides alike whether that still holds.
 
 import { system, utf8 } from "../../../base/index.ts";
 import { anyHash, discardOf, hashOf } from "../../../state/keyspace/index.ts";
@@ -65,19 +65,19 @@ export class ReturnedElements {
     this.#log = log;
   }
 
-  /** Of every entry of the log. With `isLate` its clients have got a timeout. */
-  hear({ popped = [], discarded = [] }: Changes, isLate: boolean): void {
+  /** Called for every entry of the log. With `isLate` its clients have timed out. */
+  onChanges({ popped = [], discarded = [] }: Changes, isLate: boolean): void {
     if (discarded.length > 0 && this.#undecided.size + this.#returns.size > 0) {
       this.#forget(new Set(discarded));
     }
-    let lastPlaces: ReadonlyMap<number, number> | undefined;
+    let lastIndexes: ReadonlyMap<number, number> | undefined;
     for (const pop of popped) {
       if (pop.member !== this.#log.memberStart) {
         continue;
       }
       if (pop.discardCount < discarded.length) {
-        const places = (lastPlaces ??= new Map(discarded.map((discard, at) => [discard, at])));
-        if (isDiscarded(pop, { has: (each) => (places.get(each) ?? -1) >= pop.discardCount })) {
+        const indexes = (lastIndexes ??= new Map(discarded.map((discard, at) => [discard, at])));
+        if (isDiscarded(pop, { has: (each) => (indexes.get(each) ?? -1) >= pop.discardCount })) {
           continue;
         }
       }
@@ -88,7 +88,7 @@ export class ReturnedElements {
     }
   }
 
-  /** To be called with each reply to a try. */
+  /** Call it with the reply to each attempt. */
   settle(reply: Reply, isReceived: boolean): void {
     const pop = this.#undecided.get(reply);
     this.#undecided.delete(reply);

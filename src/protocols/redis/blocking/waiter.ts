@@ -1,16 +1,16 @@
-// A client of this member while one of its commands waits.
+// The state of one blocked command.
 
 import type { Caller, Timer } from "../../../base/index.ts";
 import type { Wait } from "../commands/command.ts";
 import type { DataCommand, OnExecuted } from "../executor/contract.ts";
 import type { Reply } from "../resp/reply.ts";
-import type { LocalLine } from "./lines.ts";
+import type { LocalQueue } from "./local-queues.ts";
 
-/** Whoever waits; one command at a time. */
+/** It has one blocked command at most. */
 export interface BlockedClient {
   /** May throw QuorateError. */
   readonly caller: Caller;
-  /** While it is told which keys change. */
+  /** Set while CLIENT TRACKING is on. */
   readonly tracked?:
     | { begin(commands: readonly DataCommand[]): OnExecuted; end(): void }
     | undefined;
@@ -24,20 +24,20 @@ export class Waiter {
   readonly command: DataCommand;
   wait: Wait;
   /** One for each key, without repetition. */
-  lines: readonly LocalLine<Waiter>[] = [];
-  /** By which it stands in the lines of all members; 0 while it does not. */
+  queues: readonly LocalQueue<Waiter>[] = [];
+  /** Its position in the replicated queues; 0 while it has none. */
   ticket = 0;
-  /** It has lost its places, or there may be something to claim. */
-  mustTryAgain = false;
+  /** It has lost its positions, or there may be something to claim. */
+  mustRetry = false;
   timer: Timer | undefined;
   /** Until a pending entry may have been idle for long enough. */
   claimTimer: Timer | undefined;
-  /** Whether its first try is over. */
+  /** Its first attempt has found nothing. */
   isBlocked = false;
-  isTrying = false;
-  /** Nobody is there to get anything. */
-  isLost = false;
-  /** How the wait ends if the try under way finds nothing. */
+  isAttempting = false;
+  /** Nobody would receive an element. */
+  isDisconnected = false;
+  /** How the wait ends if the pending attempt finds nothing. */
   ending: { readonly outcome: Outcome } | undefined;
   readonly resolved: Promise<Outcome>;
   resolve: (outcome: Outcome) => void = () => undefined;

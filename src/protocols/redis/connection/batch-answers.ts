@@ -1,5 +1,4 @@
-// Answers commands that are executed together, in their order. The first ones may be answered while
-// others are still executed.
+// Writes the replies of a batch in order. The first ones may be written while others still execute.
 
 import type { Services } from "../admin/services.ts";
 import { publishingCommandOf, usesShardChannels } from "../commands/publishing.ts";
@@ -9,8 +8,8 @@ import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import type { ScriptCalls } from "../session/command-recorder.ts";
 import type { Session } from "../session/session.ts";
-import type { Batch, BatchTurn } from "./batch.ts";
-import { recordTurn } from "./turn.ts";
+import type { Batch, BatchAction } from "./batch.ts";
+import { recordAction } from "./action.ts";
 
 type Parts = Pick<Services, "recorder" | "subscriptions">;
 
@@ -22,9 +21,9 @@ export class BatchAnswers {
   readonly #sinceMs: number;
   readonly #answer: (answer: Answer) => void;
   #answered = 0;
-  #turnsAnswered = 0;
+  #actionsAnswered = 0;
 
-  /** `calls` has what scripts among them call. */
+  /** `calls` collects what the scripts of the batch call. */
   constructor(
     session: Session,
     parts: Parts,
@@ -42,18 +41,18 @@ export class BatchAnswers {
   }
 
   /**
-   * Answers the commands before `count` that have no answer yet, but for a transaction that goes
-   * on behind them. With `hasFailed` no reply is that of its command.
+   * Answers the unanswered commands before `count`, except a transaction that continues past it.
+   * With `hasFailed` the replies are the error of the whole batch.
    */
   upTo(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
     const elapsedMs = performance.now() - this.#sinceMs;
     const { tracked } = this.#session;
     for (;;) {
-      const turn = this.#batch.turns?.[this.#turnsAnswered];
-      if (turn?.at === this.#answered && turn.at + turn.count <= count) {
-        this.#turnsAnswered++;
-        this.#answerTurn(turn, replyOf, hasFailed, elapsedMs);
-      } else if (this.#answered < count && turn?.at !== this.#answered) {
+      const action = this.#batch.actions?.[this.#actionsAnswered];
+      if (action?.at === this.#answered && action.at + action.count <= count) {
+        this.#actionsAnswered++;
+        this.#answerAction(action, replyOf, hasFailed, elapsedMs);
+      } else if (this.#answered < count && action?.at !== this.#answered) {
         const reply = this.#take(replyOf, elapsedMs);
         tracked?.beforeReply();
         this.#answer(reply);
@@ -64,7 +63,7 @@ export class BatchAnswers {
     }
   }
 
-  /** The same, and no other command is executed. */
+  /** As `upTo`, when no further command of the batch will be executed. */
   end(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
     this.upTo(count, replyOf, hasFailed);
     const { tracked } = this.#session;
@@ -75,15 +74,15 @@ export class BatchAnswers {
     tracked?.forgetChoice();
   }
 
-  /** What has no answer; undefined if all has. */
+  /** The unanswered part of the batch, if any. */
   get rest(): Batch | undefined {
     return this.#answered < this.#batch.commands.length
-      ? this.#batch.behind(this.#answered, this.#turnsAnswered)
+      ? this.#batch.behind(this.#answered, this.#actionsAnswered)
       : undefined;
   }
 
-  #answerTurn(
-    { turn, at, count, answer }: BatchTurn,
+  #answerAction(
+    { action, at, count, answer }: BatchAction,
     replyOf: (at: number) => Reply,
     hasFailed: boolean,
     elapsedMs: number,
@@ -91,7 +90,7 @@ export class BatchAnswers {
     const session = this.#session;
     const { recorder } = this.#parts;
     if (count === 0) {
-      recordTurn(recorder, session, turn, answer, 0);
+      recordAction(recorder, session, action, answer, 0);
       this.#answer(answer);
       return;
     }
@@ -105,7 +104,7 @@ export class BatchAnswers {
         return this.#take(replyOf, elapsedMs);
       });
     }
-    recordTurn(recorder, session, turn, reply, elapsedMs);
+    recordAction(recorder, session, action, reply, elapsedMs);
     session.tracked?.beforeReply();
     this.#answer(reply);
     for (let left = count; left > 0; left--) {

@@ -1,10 +1,9 @@
-// Commands of one connection that are executed together.
+// A batch: pipelined commands of one connection that are executed together.
 //
-// Many clients share one connection among all their callers, so transactions, messages and PING
-// stand between their other commands. If each of these ended a batch, the connection would wait for
-// the disks or the leader each time. So a transaction joins the batch as commands that stay
-// together. What concerns only the connection is executed at once, and its answer is kept for its
-// place.
+// Many clients share one connection among all their callers, so MULTI, PUBLISH and PING appear
+// between other commands. If each of these ended a batch, the connection would wait for the disks
+// or the leader each time. So a transaction joins the batch as an atomic group. A command that
+// concerns only the connection is executed at once, and its reply is kept for its position.
 
 import type { Services } from "../admin/services.ts";
 import { takeTransaction } from "../admin/transaction.ts";
@@ -15,22 +14,22 @@ import { recordsOf } from "../executor/command-cost.ts";
 import type { DataCommand } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
 import type { Session } from "../session/session.ts";
-import { Queuing, Refusal, type Turn } from "./turn.ts";
+import { Queuing, Refusal, type Action } from "./action.ts";
 
 /**
- * Executed together at most, but for the rest of a transaction.
+ * A transaction may take a batch past it.
  * @limit redis: Pipelined commands that share a round of replication. The rest wait for the next.
  */
 export const batchCommandsMax = 256;
-/** Beyond so many records the next commands wait, and others have their turn. */
+/** Beyond this estimate the next commands wait, so that other clients are served. */
 const batchRecordsMax = 4_096;
-const turnsMax = 1_024;
+const actionsMax = 1_024;
 
-/** What is answered before the command at `at`, or in place of `count` commands from there on. */
-export interface BatchTurn {
-  readonly turn: Turn;
+/** An action that is answered before the command at `at`, or instead of `count` commands. */
+export interface BatchAction {
+  readonly action: Action;
   readonly at: number;
-  /** Of a transaction; 0 for what has its answer. */
+  /** The commands of a transaction; 0 for an action that has its answer. */
   readonly count: number;
   readonly answer: Answer;
 }
@@ -38,11 +37,11 @@ export interface BatchTurn {
 export class Batch {
   readonly commands: DataCommand[];
   /** In their order. */
-  turns: BatchTurn[] | undefined;
+  actions: BatchAction[] | undefined;
   #recordCount = 0;
 
   constructor(first?: DataCommand) {
-    // A list that is begun with its first command takes a third of the memory.
+    // An array literal with its first element takes a third of the memory.
     this.commands = first === undefined ? [] : [first];
     this.#recordCount = first === undefined ? 0 : weightOf(first);
   }
@@ -51,7 +50,7 @@ export class Batch {
     return (
       this.commands.length >= batchCommandsMax ||
       this.#recordCount >= batchRecordsMax ||
-      (this.turns?.length ?? 0) >= turnsMax
+      (this.actions?.length ?? 0) >= actionsMax
     );
   }
 
@@ -60,42 +59,46 @@ export class Batch {
     this.#recordCount += weightOf(command);
   }
 
-  /** False for a turn that must wait until the commands before it are answered. */
+  /** False for an action that must wait until the commands before it are answered. */
   take(
-    turn: Turn,
+    action: Action,
     session: Session,
     services: Pick<Services, "admission" | "executor" | "monitors">,
   ): boolean {
     const { tracked } = session;
-    if (turn instanceof Refusal || services.executor.pause.isOn || tracked?.caching !== undefined) {
+    if (
+      action instanceof Refusal ||
+      services.executor.pause.isOn ||
+      tracked?.caching !== undefined
+    ) {
       return false;
     }
     const at = this.commands.length;
-    if (turn instanceof Queuing || turn.has("independent")) {
-      this.#note({ turn, at, count: 0, answer: answerOf(turn) });
+    if (action instanceof Queuing || action.has("independent")) {
+      this.#addAction({ action, at, count: 0, answer: answerOf(action) });
       return true;
     }
-    const queued = turn.has("executesQueue") ? takeTransaction(session, services) : undefined;
+    const queued = action.has("executesQueue") ? takeTransaction(session, services) : undefined;
     if (queued !== undefined) {
       queued.forEach((command) => this.add(command));
-      this.#note({ turn, at, count: queued.length, answer: undefined });
+      this.#addAction({ action, at, count: queued.length, answer: undefined });
     }
     return queued !== undefined;
   }
 
-  /** What follows so many commands and turns. */
-  behind(commandCount: number, turnCount: number): Batch {
+  /** The batch without its first commands and actions. */
+  behind(commandCount: number, actionCount: number): Batch {
     const rest = new Batch();
     this.commands.slice(commandCount).forEach((command) => rest.add(command));
-    rest.turns = this.turns
-      ?.slice(turnCount)
+    rest.actions = this.actions
+      ?.slice(actionCount)
       .map((each) => ({ ...each, at: each.at - commandCount }));
     return rest;
   }
 
-  #note(turn: BatchTurn): void {
-    this.turns ??= [];
-    this.turns.push(turn);
+  #addAction(action: BatchAction): void {
+    this.actions ??= [];
+    this.actions.push(action);
   }
 }
 
@@ -104,7 +107,7 @@ function weightOf({ name, args }: DataCommand): number {
   return command.endsBatch?.(args) === true ? batchRecordsMax : recordsOf(command, args);
 }
 
-function answerOf({ execute }: Turn): Answer {
+function answerOf({ execute }: Action): Answer {
   try {
     return execute() as Answer;
   } catch (error) {

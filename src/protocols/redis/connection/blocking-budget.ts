@@ -1,5 +1,5 @@
-// A command that waits counts against the budget for what connections keep. That also bounds the
-// places of the member's clients in the replicated lines (blocking/waiting-lines.ts).
+// Charges a blocking command to the memory budget of connections. That also bounds the positions of
+// this member's clients in the replicated wait queues.
 
 import { totalLength } from "../../../base/index.ts";
 import type { Services } from "../admin/services.ts";
@@ -9,7 +9,7 @@ import type { DataCommand } from "../executor/contract.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import type { Session } from "../session/session.ts";
 
-/** About what a line of its own takes, beside the names. */
+/** The approximate size of a wait queue, without the names. */
 const keyOverheadBytes = 2_000;
 
 /** Throws ErrorReply. */
@@ -21,7 +21,7 @@ export function waitWithinBudget(
 ): Promise<Outcome> {
   const { keys, consumerGroup = "" } = wait;
   const keyBytes = keyOverheadBytes + consumerGroup.length;
-  // The arguments stay, each key as a name too, and in its place in the line.
+  // A key is held three times: as an argument, as a name, and in its position in the queue.
   const release = admission.memory.state.take(
     session,
     3 * totalLength(command.args) + keys.length * keyBytes,

@@ -1,8 +1,7 @@
-// The loop of one connection: reads requests, has them executed in their order, and writes the
-// answers in the same order.
+// The loop of one connection: reads requests, has them executed in order, and writes the replies.
 //
-// Commands that came together are executed together (batch.ts), so that a pipeline of writes
-// becomes one entry of the log. While the answer to one is awaited, nothing further is executed.
+// Pipelined commands are executed as a batch (batch.ts), so that a pipeline of writes becomes one
+// entry of the log. While a reply is pending, nothing further is executed.
 
 import type { Socket } from "node:net";
 import {
@@ -30,11 +29,11 @@ import { BatchAnswers } from "./batch-answers.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import { OutgoingReplies } from "./outgoing-replies.ts";
 import type { Link, Session } from "../session/session.ts";
-import { recordTurn, Turn, Waiting } from "./turn.ts";
-import { isPausedTurn, isPausedWrite } from "./paused-commands.ts";
+import { recordAction, Action, Blocking } from "./action.ts";
+import { isPausedAction, isPausedWrite } from "./paused-commands.ts";
 
-/** Others have their turn after so long, milliseconds. */
-const turnMsMax = 10;
+/** The time slice of a connection, after which it yields to others. */
+const sliceMsMax = 10;
 /** @limit redis: Unread messages of a subscriber. It is disconnected. */
 const unsentMessagesBytesMax = 32 * 1024 * 1024;
 
@@ -45,7 +44,7 @@ export class Connection implements Link, Holder {
   readonly isLocalOrCertified: boolean;
   readonly certificateName: string | undefined;
   readonly share: BufferedShare;
-  /** When the client last sent or took something. */
+  /** When the client last sent or read something. */
   paceMs: number = performance.now();
   readonly #socket: Socket;
   readonly #watched: WatchedSocket;
@@ -55,19 +54,19 @@ export class Connection implements Link, Holder {
   readonly #outgoing: OutgoingReplies;
   readonly #session: Session;
   readonly #requests: IncomingRequests;
-  /** Reads for which the time was too short. */
+  /** Reads that did not fit into the last time slice. */
   #rest: Batch | undefined;
-  /** What follows the commands that are executed together. */
-  #next: Turn | undefined;
-  /** For an answer, or for a pause to end. */
+  /** The action that ended the current batch. */
+  #next: Action | undefined;
+  /** A reply is pending, or the connection has yielded. */
   #isWaiting = false;
-  /** For other clients: in a blocking command, or while commands are paused. */
-  #isHeld = false;
+  /** It waits for other clients: in a blocking command, or during CLIENT PAUSE. */
+  #isBlocked = false;
   /** The client has closed its side. */
-  #hasLeft = false;
+  #hasEndedInput = false;
   #isEnding = false;
   #readBytes = 0;
-  /** When it last went on after it had left the turn to others. */
+  /** When it last resumed after yielding. */
   #resumedMs = 0;
 
   constructor(socket: Socket, watched: WatchedSocket, context: Context, flow: PipelineFlowControl) {
@@ -80,11 +79,11 @@ export class Connection implements Link, Holder {
     this.share = new BufferedShare(watched.share.total);
     this.#socket = socket;
     this.#watched = watched;
-    const goOn = (): void => {
+    const resume = (): void => {
       this.paceMs = performance.now();
-      this.#work();
+      this.#process();
     };
-    this.#pipeline = new PipelinedSocket(socket, watched, flow.input, goOn);
+    this.#pipeline = new PipelinedSocket(socket, watched, flow.input, resume);
     this.#outgoing = new OutgoingReplies(this.#pipeline, {
       coalescer: flow.coalescer,
       statistics: context.statistics,
@@ -93,14 +92,14 @@ export class Connection implements Link, Holder {
     this.#input = flow.input;
     this.#session = context.clients.open(this);
     const end = (): void => void (this.#isEnding = true);
-    this.#requests = new IncomingRequests(this.#session, context, flow, end, goOn);
+    this.#requests = new IncomingRequests(this.#session, context, flow, end, resume);
     context.statistics.connections++;
     this.share.total.join(this);
     flow.input.onChunk(socket, (chunk) => this.#read(chunk));
-    // What came before the end is still executed and answered.
+    // Requests that came before the end of input are still executed and answered.
     socket.allowHalfOpen = true;
-    socket.once("end", () => this.#left());
-    socket.once("close", () => this.#closed());
+    socket.once("end", () => this.#onEnd());
+    socket.once("close", () => this.#onClose());
     socket.resume();
   }
 
@@ -160,13 +159,13 @@ export class Connection implements Link, Holder {
     this.#socket.destroy();
   }
 
-  /** Who has closed its side waits for nobody, as in Redis. */
-  #left(): void {
-    this.#hasLeft = true;
-    if (this.#isHeld) {
+  /** As in Redis, a client that has closed its side does not block. */
+  #onEnd(): void {
+    this.#hasEndedInput = true;
+    if (this.#isBlocked) {
       this.drop();
     } else {
-      this.#work();
+      this.#process();
     }
   }
 
@@ -180,11 +179,11 @@ export class Connection implements Link, Holder {
     this.#session.lastMs = this.paceMs;
     this.#requests.feed(chunk);
     this.#watched.heard();
-    this.#work(this.paceMs);
+    this.#process(this.paceMs);
   }
 
-  /** Keeps the total of what clients make the member hold. Who is gone has left it for good. */
-  #count(): void {
+  /** Charges the buffered requests to the member's budget, unless the connection has left it. */
+  #accountMemory(): void {
     const { heldBytes } = this.#requests;
     const { bytes, total } = this.share;
     if (!this.#socket.destroyed && (heldBytes > total.smallBytesMax || bytes > 0)) {
@@ -195,42 +194,45 @@ export class Connection implements Link, Holder {
     }
   }
 
-  /** Executes what has come, until an answer must be waited for, or the client must read. */
-  #work(sinceMs: number = performance.now()): void {
+  /** Executes requests until a reply is pending or the output buffer is full. */
+  #process(sinceMs: number = performance.now()): void {
     const requests = this.#requests;
     const pipeline = this.#pipeline;
     let nowMs = sinceMs;
     while (!this.#isWaiting && !this.#isEnding && pipeline.mayExecute(requests.waitingBytes)) {
-      if (!this.#step(nowMs)) {
-        this.#isEnding = this.#hasLeft && !requests.isHeldBack;
+      if (!this.#processNext(nowMs)) {
+        this.#isEnding = this.#hasEndedInput && !requests.isQueued;
         break;
       }
       nowMs = performance.now();
-      const isOver = nowMs > sinceMs + turnMsMax || this.#rest !== undefined;
+      const isOver = nowMs > sinceMs + sliceMsMax || this.#rest !== undefined;
       if (!this.#isWaiting && isOver) {
-        this.#giveWay(nowMs - sinceMs);
+        this.#yield(nowMs - sinceMs);
       }
       if (this.#outgoing.isFull) {
         this.#outgoing.flush();
       }
     }
-    this.#outgoing.depart();
+    this.#outgoing.flushSoon();
     this.#finish();
-    const isHeldBack = requests.isHeldBack || (requests.isThrottled && !this.#isHeld);
-    pipeline.regulate(isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes, this.#isHeld);
-    this.#count();
+    const isHeldBack = requests.isQueued || (requests.isThrottled && !this.#isBlocked);
+    pipeline.regulate(
+      isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes,
+      this.#isBlocked,
+    );
+    this.#accountMemory();
   }
 
-  #giveWay(tookMs: number): void {
+  #yield(tookMs: number): void {
     this.#isWaiting = true;
     this.#input.giveWay(() => {
       this.#isWaiting = false;
       this.#resumedMs = performance.now();
-      this.#work(this.#resumedMs);
+      this.#process(this.#resumedMs);
     }, tookMs);
   }
 
-  /** Closes the connection when it shall end and nothing is under way. */
+  /** Closes a connection that is ending, once nothing is pending. */
   #finish(): void {
     if (this.#isEnding && !this.#isWaiting && !this.#pipeline.isClosing) {
       this.#outgoing.flush();
@@ -241,7 +243,7 @@ export class Connection implements Link, Holder {
   }
 
   /** False when nothing is left to do. */
-  #step(sinceMs: number): boolean {
+  #processNext(sinceMs: number): boolean {
     const rest = this.#rest;
     this.#rest = undefined;
     if (rest !== undefined && !this.#socket.destroyed) {
@@ -251,19 +253,19 @@ export class Connection implements Link, Holder {
       return true;
     }
     let batch: Batch | undefined;
-    /** Commands of one name before the batch that were answered at once, and the last of them. */
+    /** How many commands of one name took the fast path before the batch, and the last of them. */
     let readCount = 0;
     let read: DataCommand | undefined;
     while (
       this.#next === undefined &&
-      (batch === undefined || !(batch.isFull || this.#requests.isAdmitted)) &&
+      (batch === undefined || !(batch.isFull || this.#requests.hasReservation)) &&
       (readCount === 0 || (readCount < batchCommandsMax && !this.#outgoing.isFull))
     ) {
       const decided = this.#requests.next();
       if (decided === undefined) {
         break;
       }
-      if (decided instanceof Turn) {
+      if (decided instanceof Action) {
         const joined = batch ?? (decided.has("executesQueue") ? new Batch() : undefined);
         if (joined?.take(decided, this.#session, this.#context) === true) {
           batch = joined;
@@ -271,7 +273,7 @@ export class Connection implements Link, Holder {
           this.#next = decided;
         }
       } else if (this.#socket.destroyed && !changesData(decided)) {
-        // Nobody is there to read it.
+        // Nobody would read the reply.
       } else if (
         batch === undefined &&
         (read === undefined || read.name === decided.name) &&
@@ -290,15 +292,15 @@ export class Connection implements Link, Holder {
       this.#execute(batch, nowMs);
       return true;
     }
-    const turn = this.#next;
+    const action = this.#next;
     this.#next = undefined;
-    if (turn !== undefined) {
-      this.#take(turn);
+    if (action !== undefined) {
+      this.#runAction(action);
     }
-    return turn !== undefined || readCount > 0;
+    return action !== undefined || readCount > 0;
   }
 
-  /** Answers a command that needs no preparations. */
+  /** The fast path. False if the command must go into a batch. */
   #readAtOnce(command: DataCommand): boolean {
     const { commands, pause } = this.#context.executor;
     const { tracked, access } = this.#session;
@@ -310,7 +312,7 @@ export class Connection implements Link, Holder {
     return reply !== undefined;
   }
 
-  /** `count` commands like `last` were answered since then; returns the time. */
+  /** Records `count` commands like `last`, and returns the current time. */
   #recordReads(last: DataCommand, count: number, sinceMs: number): number {
     const nowMs = performance.now();
     this.#context.recorder.answered(
@@ -338,17 +340,17 @@ export class Connection implements Link, Holder {
         session.caller,
         commands,
         observer,
-        turnMsMax,
+        sliceMsMax,
         onReplies,
       );
-      blocked.supply(commands);
+      blocked.signalReady(commands);
       this.#requests.countWrites(commands, replies);
       return replies;
     };
     const answers = new BatchAnswers(session, this.#context, batch, calls, sinceMs, this.#answer);
     // The client can work on the first ones while scripts behind them still run.
     const answerEarly = (at: number, replies: readonly Reply[]): void => {
-      answers.upTo(at + replies.length, (place) => replies[place - at] as Reply);
+      answers.upTo(at + replies.length, (position) => replies[position - at] as Reply);
       this.#outgoing.flush();
     };
     const onReplies = commands.length > 1 && tracked === undefined ? answerEarly : undefined;
@@ -366,53 +368,53 @@ export class Connection implements Link, Holder {
     }
   }
 
-  #take(turn: Turn): void {
+  #runAction(action: Action): void {
     const { pause } = this.#context.executor;
     const sinceMs = performance.now();
-    const answer = (given: Answer): void => this.#answerTurn(turn, given, sinceMs);
-    const isStopped = isPausedTurn(turn, this.#session, pause);
-    const execute = turn instanceof Waiting ? () => this.#hold(turn.execute) : turn.execute;
+    const answer = (given: Answer): void => this.#answerAction(action, given, sinceMs);
+    const isStopped = isPausedAction(action, this.#session, pause);
+    const execute = action instanceof Blocking ? () => this.#block(action.execute) : action.execute;
     this.#settle<Answer>(isStopped ? () => this.#afterPause(execute) : execute, answer, answer);
-    if (turn.has("executesQueue")) {
+    if (action.has("executesQueue")) {
       this.#holdMessages();
     }
   }
 
-  /** Until what was just begun is answered, unless that waits for other clients. */
+  /** Holds messages back until the pending reply is written, unless the client is blocked. */
   #holdMessages(): void {
-    if (this.#isWaiting && !this.#isHeld) {
+    if (this.#isWaiting && !this.#isBlocked) {
       this.#outgoing.holdMessages();
     }
   }
 
-  #answerTurn(turn: Turn, given: Answer, sinceMs: number): void {
-    recordTurn(this.#context.recorder, this.#session, turn, given, performance.now() - sinceMs);
+  #answerAction(action: Action, given: Answer, sinceMs: number): void {
+    recordAction(this.#context.recorder, this.#session, action, given, performance.now() - sinceMs);
     this.#session.tracked?.beforeReply();
     this.#answer(given);
     const { tracked, transaction } = this.#session;
     tracked?.end();
-    if (!turn.has("keepsCachingChoice") && transaction === undefined) {
+    if (!action.has("keepsCachingChoice") && transaction === undefined) {
       tracked?.forgetChoice();
     }
   }
 
-  /** Waits for other clients, if the client is still there. */
-  #hold<T>(run: () => T | Promise<T>): T | Promise<T> {
-    this.#isHeld = true;
-    if (this.#hasLeft) {
+  /** Runs something that waits for other clients, unless this one has disconnected. */
+  #block<T>(run: () => T | Promise<T>): T | Promise<T> {
+    this.#isBlocked = true;
+    if (this.#hasEndedInput) {
       this.drop();
     }
-    return this.#unlessGone(run);
+    return this.#unlessClosed(run);
   }
 
   #afterPause<T>(run: () => T | Promise<T>): T | Promise<T> {
     const { pause } = this.#context.executor;
     pause.clients.add(this.#session);
-    return this.#hold(() => pause.over().then(() => this.#unlessGone(run)));
+    return this.#block(() => pause.over().then(() => this.#unlessClosed(run)));
   }
 
-  /** Of a client that is gone nothing is executed, and nothing follows. */
-  #unlessGone<T>(run: () => T | Promise<T>): T | Promise<T> {
+  /** For a closed connection it runs nothing and never resolves. */
+  #unlessClosed<T>(run: () => T | Promise<T>): T | Promise<T> {
     if (!this.#socket.destroyed) {
       return run();
     }
@@ -439,39 +441,39 @@ export class Connection implements Link, Holder {
       return;
     }
     this.#isWaiting = true;
-    const goOn = (answeredMs: number): void => {
+    const resume = (answeredMs: number): void => {
       this.#isWaiting = false;
-      this.#isHeld = false;
+      this.#isBlocked = false;
       this.#outgoing.releaseMessages();
       const nowMs = performance.now();
-      // An answer may have come without a turn of the event loop, as may those that follow.
-      if (nowMs > Math.max(this.#session.lastMs, this.#resumedMs) + turnMsMax) {
-        this.#giveWay(nowMs - answeredMs);
+      // This reply and the following ones may come without a tick of the event loop between them.
+      if (nowMs > Math.max(this.#session.lastMs, this.#resumedMs) + sliceMsMax) {
+        this.#yield(nowMs - answeredMs);
       }
-      this.#work(nowMs);
+      this.#process(nowMs);
     };
     value.then(
       (later) => {
         const answeredMs = performance.now();
         onValue(later);
-        goOn(answeredMs);
+        resume(answeredMs);
       },
       (error: unknown) => {
         onError(errorReplyOf(error));
-        goOn(performance.now());
+        resume(performance.now());
       },
     );
   }
 
   readonly #answer = (answer: Answer): void => this.#outgoing.answer(answer, this.#session);
 
-  #closed(): void {
+  #onClose(): void {
     this.share.total.leave(this);
     this.#requests.isAbandoned = true;
-    if (this.#hasLeft && !this.#isHeld && !this.#isEnding) {
-      // As in Redis, what was read before the end is done: its client may have waited for nothing.
+    if (this.#hasEndedInput && !this.#isBlocked && !this.#isEnding) {
+      // As in Redis, what was read before the end is executed: its client may not wait for replies.
       this.#session.replyMode = "off";
-      this.#work();
+      this.#process();
     } else {
       this.#isEnding = true;
       this.#endSession();
@@ -479,7 +481,7 @@ export class Connection implements Link, Holder {
   }
 
   #endSession(): void {
-    this.#requests.endAdmission();
+    this.#requests.releaseReservation();
     this.#context.clients.close(this.#session);
   }
 }

@@ -1,5 +1,4 @@
-// Decides what a request means for its connection: a command on data, one on the connection, or an
-// error.
+// Checks a request, and turns it into a data command, an action on the connection, or a refusal.
 
 import { fromUtf8, QuorateError, totalLength } from "../../../base/index.ts";
 import { type CommandEntry, type Context, notPermitted } from "../admin/command.ts";
@@ -24,15 +23,19 @@ import { ErrorReply } from "../resp/reply.ts";
 import { argumentOverheadBytes, type Request, requestBytesMax } from "../resp/request-parser.ts";
 import type { Session } from "../session/session.ts";
 import { waitWithinBudget } from "./blocking-budget.ts";
-import { Queuing, RateRefusal, Refusal, Turn, Waiting } from "./turn.ts";
+import { Queuing, RateRefusal, Refusal, Action, Blocking } from "./action.ts";
 
-/** Sent by browsers that were led to this port: the connection is closed without a word. */
+/** Sent by a browser that was pointed at this port: the connection is closed without a reply. */
 const browserWords = new Set(["post", "host:"]);
 const tooManyRequests = errorReplyOf(new QuorateError("tooManyRequests"));
 /** How much of a request an error repeats, bytes. */
 const quotedBytesMax = 128;
 
-export function dispatch(session: Session, request: Request, context: Context): DataCommand | Turn {
+export function dispatch(
+  session: Session,
+  request: Request,
+  context: Context,
+): DataCommand | Action {
   const entry = context.commands.get(request.name);
   session.lastCommand = entry?.spec.name ?? "";
   const refusal =
@@ -53,7 +56,7 @@ export function dispatch(session: Session, request: Request, context: Context): 
   }
   if (!monitors.isEmpty && !traits.includes("executesQueue")) {
     const line = { databaseIndex: session.databaseIndex, name, args: request.args };
-    monitors.tell(session, line, request.name);
+    monitors.feed(session, line, request.name);
   }
   if (onSession === undefined || isPublishing(spec)) {
     const sent: DataCommand = {
@@ -67,23 +70,25 @@ export function dispatch(session: Session, request: Request, context: Context): 
     const command = session.access.checked(sent, spec, request.args, session.access.acl);
     const intercepted = interceptor?.bodyFor(request.args);
     if (intercepted !== undefined) {
-      return new Turn(spec, () => intercepted(session, command, context), command);
+      return new Action(spec, () => intercepted(session, command, context), command);
     }
-    return onData?.waits === undefined ? command : turnOfWaiting(session, command, onData, context);
+    return onData?.waits === undefined
+      ? command
+      : blockingActionOf(session, command, onData, context);
   }
-  return new Turn(spec, () => executeOnSession(session, onSession, request.args, context), {
+  return new Action(spec, () => executeOnSession(session, onSession, request.args, context), {
     args: request.args,
     typedName: request.name,
   });
 }
 
-/** Some commands wait with some options only. */
-function turnOfWaiting(
+/** Some commands block only with certain options. */
+function blockingActionOf(
   session: Session,
   command: DataCommand,
   spec: Command,
   context: Context,
-): DataCommand | Turn {
+): DataCommand | Action {
   try {
     const wait = spec.waits?.(command.args);
     if (wait !== undefined && arePlacesTooLarge(wait)) {
@@ -91,7 +96,7 @@ function turnOfWaiting(
     }
     return wait === undefined
       ? command
-      : new Waiting(spec, () => waitWithinBudget(session, command, wait, context), command);
+      : new Blocking(spec, () => waitWithinBudget(session, command, wait, context), command);
   } catch (error) {
     return new Refusal(spec, () => errorReplyOf(error));
   }
@@ -102,7 +107,7 @@ function refuse(
   { name }: Request,
   known: CommandSpec | undefined,
   refusal: ErrorReply | undefined,
-): Turn {
+): Action {
   const Kind = refusal === tooManyRequests ? RateRefusal : Refusal;
   return new Kind(known, () => {
     if (session.access.hasLostUser) {
@@ -196,7 +201,7 @@ function refusalInMode(
     return refusedWithoutDebugger;
   }
   const isOnData = onSession === undefined || isPublishing(spec);
-  return session.isSentAway && isOnData ? outage.refusal : undefined;
+  return session.isDraining && isOnData ? outage.refusal : undefined;
 }
 
 /** By the rules of an ACL user. EXEC asks them again for what was queued. */

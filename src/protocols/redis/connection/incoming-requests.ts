@@ -1,4 +1,4 @@
-// What a client has sent: parses its requests, and decides what each of them means.
+// The input side of a connection: parses requests under flow control, and dispatches them.
 
 import { protectedModeText } from "../../../admission/index.ts";
 import { totalLength } from "../../../base/index.ts";
@@ -16,15 +16,15 @@ import { ErrorReply } from "../resp/reply.ts";
 import { ProtocolError, type Request, RequestParser } from "../resp/request-parser.ts";
 import { dispatch } from "./dispatch.ts";
 import type { Session } from "../session/session.ts";
-import { Queuing, RateRefusal, Turn } from "./turn.ts";
+import { Queuing, RateRefusal, Action } from "./action.ts";
 
-/** What counts for a transaction, or for a command of many arguments: their size is not told. */
+/** What counts for a transaction, or for a command of many arguments: their size is unknown. */
 const unknownSizeBytes = 8 * 1024 * 1024;
 /** For the rest of a long pipeline to arrive. Cut short, it might be sent again as a whole. */
 const pipelineGraceMs = 2_000;
 
 export class IncomingRequests {
-  /** The connection is closed: nothing counts what it holds, so it may not wait. */
+  /** The connection is closed: no budget counts its memory, so it must not wait. */
   isAbandoned = false;
   readonly #parser = new RequestParser();
   readonly #session: Session;
@@ -33,28 +33,28 @@ export class IncomingRequests {
   readonly #endConnection: () => void;
   /** Whether the last reservation was for a large request; otherwise it is of medium size. */
   #isLarge = false;
-  /** During its last commands, so what follows them may not have been read. */
+  /** It was throttled lately, so the rest of its pipeline may not have been read. */
   #wasThrottled = false;
   /** Waits for the limit on the rate, since a refusal would lose it unnoticed. */
   #delayed: Request | undefined;
   #hasDropped = false;
-  /** Of a client that is sent away. */
+  /** Set while the connection is draining. */
   #closesAtMs: number | undefined;
 
   /**
-   * `endConnection` is called where the bytes are no requests or the client is sent away,
-   * `onAdmitted` when a large request, or a client that writes much, has its turn.
+   * `endConnection` is called after a protocol error and when draining ends, `onResume` when flow
+   * control lets a large request or a bulk writer go on.
    */
   constructor(
     session: Session,
     context: Context,
     flow: PipelineFlowControl,
     endConnection: () => void,
-    onAdmitted: () => void,
+    onResume: () => void,
   ) {
     this.#session = session;
     this.#context = context;
-    this.#throttle = new RequestThrottle(flow, onAdmitted);
+    this.#throttle = new RequestThrottle(flow, onResume);
     this.#endConnection = endConnection;
   }
 
@@ -62,28 +62,28 @@ export class IncomingRequests {
     this.#parser.feed(chunk);
   }
 
-  /** Bytes that have not been looked at. */
+  /** Bytes that have not been parsed. */
   get waitingBytes(): number {
     return this.#parser.waitingBytes;
   }
 
-  /** The same with those of a request or transaction that is not whole. */
+  /** The same, plus those of an incomplete request or transaction. */
   get heldBytes(): number {
     const delayedBytes = this.#delayed === undefined ? 0 : totalLength(this.#delayed.args);
     return this.#parser.heldBytes + delayedBytes + (this.#session.transaction?.sizeBytes ?? 0);
   }
 
-  /** A large request waits for its turn. */
-  get isHeldBack(): boolean {
+  /** A large request is queued for memory. */
+  get isQueued(): boolean {
     return this.#throttle.isQueued;
   }
 
-  /** A large request has its turn, which ends with the first call of `next` after it is whole. */
-  get isAdmitted(): boolean {
+  /** Memory is reserved for a large request, until the first `next` after it is complete. */
+  get hasReservation(): boolean {
     return this.#throttle.isGranted;
   }
 
-  /** The client writes much, and waits for its turn to send more. */
+  /** The client writes in bulk, and must wait before it sends more. */
   get isThrottled(): boolean {
     return this.#throttle.isThrottled;
   }
@@ -97,7 +97,7 @@ export class IncomingRequests {
     this.#wasThrottled = this.isThrottled;
   }
 
-  endAdmission(): void {
+  releaseReservation(): void {
     this.#throttle.release();
   }
 
@@ -105,22 +105,22 @@ export class IncomingRequests {
     return this.#parser.unfinishedBytes;
   }
 
-  /** Forgets the bytes of a request that is not whole; it is refused when it is. */
+  /** Discards the bytes of an incomplete request, which is refused once it is complete. */
   dropRequest(): void {
     this.#parser.dropRequest();
     this.#hasDropped = true;
   }
 
-  /** What is to be done next; undefined when more bytes must come first. */
-  next(): DataCommand | Turn | undefined {
+  /** The next command or action; undefined until more bytes arrive. */
+  next(): DataCommand | Action | undefined {
     const session = this.#session;
     if (session.access.isDenied) {
-      return this.#lastTurn(new ErrorReply(`DENIED ${protectedModeText}`));
+      return this.#finalAction(new ErrorReply(`DENIED ${protectedModeText}`));
     }
-    if (session.isSentAway) {
+    if (session.isDraining) {
       this.#planClose();
     }
-    session.access.admitStranger();
+    session.access.logInAsDefault();
     this.#parser.isTrusted = session.access.isLoggedIn;
     try {
       const request = this.#delayed ?? this.#parse();
@@ -147,14 +147,14 @@ export class IncomingRequests {
       if (!(error instanceof ProtocolError)) {
         throw error;
       }
-      return this.#lastTurn(new ErrorReply(`ERR Protocol error: ${error.message}`));
+      return this.#finalAction(new ErrorReply(`ERR Protocol error: ${error.message}`));
     }
   }
 
-  #delay(request: Request): Turn {
+  #delay(request: Request): Action {
     this.#delayed = request;
-    this.endAdmission();
-    return new Turn(undefined, () => this.#session.access.rateRetry());
+    this.releaseReservation();
+    return new Action(undefined, () => this.#session.access.rateRetry());
   }
 
   /** A subscriber stays until the outage is long, since it would miss messages. */
@@ -162,7 +162,7 @@ export class IncomingRequests {
     const session = this.#session;
     const { clock, outage } = this.#context;
     if (outage.refusal === undefined || session.isSubscriber) {
-      session.isSentAway = false;
+      session.isDraining = false;
       this.#closesAtMs = undefined;
     } else {
       const wasAllRead = this.waitingBytes <= readAheadBytesMin && !this.#wasThrottled;
@@ -171,33 +171,35 @@ export class IncomingRequests {
   }
 
   /** Not within a transaction, which would go on without its WATCH or MULTI. */
-  #closeAfter(atMs: number): Turn | undefined {
+  #closeAfter(atMs: number): Action | undefined {
     const { transaction, watched } = this.#session;
     const isOpen = transaction !== undefined || !watched.isEmpty || this.#parser.heldBytes > 0;
-    return isOpen || this.#context.clock.monotonicMs() < atMs ? undefined : this.#lastTurn();
+    return isOpen || this.#context.clock.monotonicMs() < atMs ? undefined : this.#finalAction();
   }
 
   #parse(): Request | undefined {
     const parser = this.#parser;
     const { transaction } = this.#session;
-    if (this.isAdmitted && parser.isBetweenRequests && transaction === undefined) {
-      this.endAdmission();
+    if (this.hasReservation && parser.isBetweenRequests && transaction === undefined) {
+      this.releaseReservation();
     }
-    const { isAdmitted } = this;
+    const { hasReservation } = this;
     const queuedBytes = transaction?.sizeBytes ?? 0;
-    parser.roomBytes =
-      isAdmitted && this.#isLarge ? Number.POSITIVE_INFINITY : largeRequestBytesMin - queuedBytes;
-    parser.arrivingRoomBytes = isAdmitted
+    parser.capacityBytes =
+      hasReservation && this.#isLarge
+        ? Number.POSITIVE_INFINITY
+        : largeRequestBytesMin - queuedBytes;
+    parser.arrivalCapacityBytes = hasReservation
       ? Number.POSITIVE_INFINITY
       : mediumRequestBytesMin - queuedBytes;
     const request = parser.next();
     const length = request === undefined ? parser.awaitedLength : undefined;
-    if (length === undefined || this.isHeldBack) {
+    if (length === undefined || this.isQueued) {
       return request;
     }
     // A request of medium size may turn out to be large.
-    this.endAdmission();
-    this.#isLarge = parser.exceedsRoom;
+    this.releaseReservation();
+    this.#isLarge = parser.exceedsCapacity;
     const [valueBytesMin, assumedBytes] = this.#isLarge
       ? [largeRequestBytesMin / 2, unknownSizeBytes]
       : [mediumRequestBytesMin, largeRequestBytesMin];
@@ -208,8 +210,8 @@ export class IncomingRequests {
   }
 
   /** What came before is still executed and answered. */
-  #lastTurn(reply?: ErrorReply): Turn {
-    return new Turn(undefined, () => {
+  #finalAction(reply?: ErrorReply): Action {
+    return new Action(undefined, () => {
       this.#endConnection();
       return reply;
     });

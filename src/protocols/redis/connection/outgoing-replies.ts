@@ -1,11 +1,11 @@
-// What a client is sent: replies, and messages between them, in one order and in few writes.
+// The output side of a connection: coalesces replies and pushed messages into few writes, in order.
 
 import type { WriteCoalescer, PipelinedSocket, Sender } from "../../../net/listener/index.ts";
 import { type Answer, Pushes } from "../resp/answer.ts";
 import { type ProtocolVersion, ReplyWriter } from "../resp/reply-writer.ts";
 import type { Session } from "../session/session.ts";
 
-/** Given to the socket when there are so many bytes, and when all is ready. */
+/** Output is flushed at this size, and when nothing more is ready. */
 const writtenBytesMax = 64 * 1024;
 
 interface Parts {
@@ -13,25 +13,22 @@ interface Parts {
   readonly statistics: { outputBytes: number };
 }
 
-/** Those that have got messages in the present run of code. */
+/** The connections that got messages since the last microtask checkpoint. */
 let notified: OutgoingReplies[] = [];
 
 export class OutgoingReplies implements Sender {
   readonly #writer = new ReplyWriter();
   readonly #pipeline: PipelinedSocket;
   readonly #parts: Parts;
-  /**
-   * They follow what the writer has. In the writer each of thousands of subscribers would take a
-   * slab for them.
-   */
+  /** They follow the writer's bytes. In the writer they would cost a slab for each subscriber. */
   #messages: Uint8Array[] = [];
   #messagesBytes = 0;
-  /** Wait for the reply to a command that may have published them. */
+  /** Messages that wait for the reply to a command that may have published them. */
   #held: Uint8Array[] | undefined;
   #heldBytes = 0;
   #isNotified = false;
-  /** Replies wait for the end of this turn. */
-  #isLeaving = false;
+  /** Replies wait for the end of this tick. */
+  #isFlushScheduled = false;
 
   constructor(pipeline: PipelinedSocket, parts: Parts) {
     this.#pipeline = pipeline;
@@ -56,7 +53,7 @@ export class OutgoingReplies implements Sender {
     return this.#heldBytes;
   }
 
-  /** To a command, as far as its client wants replies. */
+  /** Writes the answer to a command, unless CLIENT REPLY suppresses it. */
   answer(answer: Answer, session: Pick<Session, "replyMode">): void {
     if (answer instanceof Pushes) {
       this.#writeMessages();
@@ -71,7 +68,7 @@ export class OutgoingReplies implements Sender {
     }
   }
 
-  /** As in Redis, a client hears its own message behind the reply to the command that sent it. */
+  /** As in Redis, a client gets its own message after the reply to the command that sent it. */
   holdMessages(): void {
     this.#held = [];
   }
@@ -84,8 +81,8 @@ export class OutgoingReplies implements Sender {
   }
 
   /**
-   * It leaves when the present run of code has ended, with all that is written by then. A client
-   * that caches counts on finding the news of its own write right behind the reply.
+   * It is flushed in a microtask, with all that is written by then. A caching client relies on
+   * finding the invalidation for its own write right after the reply.
    */
   message(encoded: Uint8Array, isInPlace: boolean): void {
     if (this.#held !== undefined && !isInPlace) {
@@ -114,19 +111,19 @@ export class OutgoingReplies implements Sender {
     }
   };
 
-  /** What was written leaves by the end of this turn, and overtakes no message to anybody. */
-  depart(): void {
+  /** Flushes by the end of this tick, after the pending messages of all connections. */
+  flushSoon(): void {
     if (notified.length > 0) {
       OutgoingReplies.#flushNotified();
     }
-    if (this.#writer.sizeBytes > 0 && !this.#isLeaving) {
-      this.#isLeaving = true;
+    if (this.#writer.sizeBytes > 0 && !this.#isFlushScheduled) {
+      this.#isFlushScheduled = true;
       this.#parts.coalescer.add(this);
     }
   }
 
   flush(): void {
-    this.#isLeaving = false;
+    this.#isFlushScheduled = false;
     this.#parts.statistics.outputBytes += this.#writer.sizeBytes + this.#messagesBytes;
     if (this.#messagesBytes > 0 && !this.#pipeline.isBackedUp) {
       this.#writeMessages();

@@ -1,4 +1,4 @@
-// Whether what a client has sent may change anything.
+// Which commands CLIENT PAUSE stops.
 
 import { loggedCommands } from "../commands/index.ts";
 import { isPublishing } from "../commands/publishing.ts";
@@ -6,7 +6,7 @@ import { changesData } from "../executor/command-kinds.ts";
 import type { DataCommand } from "../executor/contract.ts";
 import type { Pause } from "../executor/pause.ts";
 import type { Session } from "../session/session.ts";
-import { Queuing, type Turn, Waiting } from "./turn.ts";
+import { Queuing, type Action, Blocking } from "./action.ts";
 
 /** Whether a pause of writes stops it. */
 export function isPausedWrite(command: Pick<DataCommand, "name" | "args">): boolean {
@@ -17,13 +17,13 @@ export function isPausedWrite(command: Pick<DataCommand, "name" | "args">): bool
 }
 
 /** As in Redis, a message counts as a write. */
-function mayWrite(turn: Turn, { transaction }: Session): boolean {
-  if (turn instanceof Queuing) {
+function mayWrite(action: Action, { transaction }: Session): boolean {
+  if (action instanceof Queuing) {
     return false;
   }
-  const queued = turn.has("executesQueue") ? (transaction?.commands ?? []) : [];
+  const queued = action.has("executesQueue") ? (transaction?.commands ?? []) : [];
   return (
-    (turn instanceof Waiting && turn.spec?.flags.includes("write") === true) ||
+    (action instanceof Blocking && action.spec?.flags.includes("write") === true) ||
     queued.some((each) =>
       each.execute === undefined ? isPausedWrite(each) : isPublishing(each.spec),
     )
@@ -31,6 +31,6 @@ function mayWrite(turn: Turn, { transaction }: Session): boolean {
 }
 
 /** Unlike in Redis a restart does not end a pause, so there is always a way to CLIENT UNPAUSE. */
-export function isPausedTurn(turn: Turn, session: Session, pause: Pause): boolean {
-  return pause.isOn && pause.stops(mayWrite(turn, session)) && !turn.has("notPaused");
+export function isPausedAction(action: Action, session: Session, pause: Pause): boolean {
+  return pause.isOn && pause.stops(mayWrite(action, session)) && !action.has("notPaused");
 }

@@ -1,4 +1,5 @@
-// What a result of the data store means to those who follow it.
+// Turns the results of applied entries into the changes that pub/sub, tracking, WATCH and blocked
+// clients subscribe to.
 
 import { emptyBytes } from "../../../base/index.ts";
 import type { DataChanges, DataResult } from "../../../node/handle.ts";
@@ -34,7 +35,7 @@ function eventsOfEvicted(evicted: readonly EvictedKey[]): KeyEvent[] {
     .map((key) => ({ eventClass: "e", event: "evicted", ...key }));
 }
 
-/** Any key may have changed, and messages may have been published. */
+/** A gap in the feed: any key may have changed, and messages may have been published. */
 export function unknownChanges(): Changes {
   const event = { eventClass: "-", event: "restore", key: emptyBytes, databaseIndex: 0 } as const;
   const discarded = Array.from({ length: databasesMax }, (_, index) => discardOf(index, anyHash));

@@ -1,5 +1,4 @@
-// How much a command may touch, told before it is executed: as many are executed together as others
-// can wait for.
+// Estimates the cost of a command before it runs, to bound how much is executed in one batch.
 
 import { totalLength } from "../../../base/index.ts";
 import type { Args } from "../commands/arguments/arguments.ts";
@@ -7,7 +6,7 @@ import type { Command } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
 import type { DataCommand } from "./contract.ts";
 
-/** What a record counts: a command may bring its page into memory, and change it. */
+/** The cost of a record: a command may load its page, and dirty it. */
 const recordBytes = 512;
 
 /**
@@ -19,20 +18,20 @@ const largeRequestWordsMax = 100_000;
 /** What a word takes in the log beside its bytes, at least. */
 const wordOverheadBytes = 2;
 
-/** About so many records. */
+/** The estimated number of records that it touches. */
 export function recordsOf(command: Command, args: Args): number {
   return args.length + (command.cost?.(args) ?? 0);
 }
 
-/** The same in bytes, with those of the command itself. */
-export function reachOf(command: DataCommand): number {
+/** The estimated cost in bytes, including those of the command itself. */
+export function estimatedCostOf(command: DataCommand): number {
   const { name, args } = command;
   return totalLength(args) + recordsOf(loggedCommands.get(name) as Command, args) * recordBytes;
 }
 
 /**
- * Whether commands have too many words to be executed in one step. A request may be large for its
- * values; with more words it would hold up the member, or run out of work half-way.
+ * Whether the commands have too many arguments for one entry. A request may be large for its
+ * values; with more arguments it would hold up the member, or exceed the work limit half-way.
  */
 export function hasTooManyWords(
   commands: readonly Pick<DataCommand, "name" | "args">[],

@@ -1,4 +1,4 @@
-// What the way of a command through a member depends on.
+// Predicates that decide how a command is routed.
 
 import { type Command, isWrite } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
@@ -14,7 +14,7 @@ const reads = new Set(
     .map(({ name }) => name),
 );
 
-/** Where there are no users nothing can refuse it. */
+/** While authentication is off nothing can refuse it. */
 export function isAlwaysRead({ name }: DataCommand): boolean {
   return reads.has(name);
 }

@@ -9,7 +9,7 @@ import { isJoined, isScript } from "./command-kinds.ts";
 import type { DataCommand, OnExecuted } from "./contract.ts";
 import type { Proposer } from "./proposer.ts";
 import { writeToEnd } from "./postponed-writes.ts";
-import { reachOf } from "./command-cost.ts";
+import { estimatedCostOf } from "./command-cost.ts";
 
 /** Produces the reply to a command that was too much work for one entry. */
 export type OnTooLarge = (
@@ -46,7 +46,7 @@ export class CommandWrites {
     this.#batcher = new WriteBatcher(
       {
         execute: (...entry) => this.#propose(...entry),
-        bytesOf: reachOf,
+        bytesOf: estimatedCostOf,
         isJoined,
         // A script that needs answers is proposed again, with all behind it in its entry.
         isInOrder: (commands) => node.status().isLeader && !commands.some(isScript),
@@ -81,7 +81,7 @@ export class CommandWrites {
         commands[at] as DataCommand,
         onExecuted && ((_, ...rest) => onExecuted(at, ...rest)),
       );
-    return writeToEnd({ write, nextTurn: this.#nextTick, onRefused }, onReplies);
+    return writeToEnd({ write, nextTick: this.#nextTick, onRefused }, onReplies);
   }
 
   /** Proposes one batch, which has the commands of several connections. */

@@ -30,7 +30,7 @@ export interface Subscribers {
   allNameCount(kind: SubscriptionKind): number;
   distinctNameCount(kind: SubscriptionKind): number;
   allReceivers(message: Omit<Message, "text">): number;
-  countInTurn(count: () => number): number | Promise<number>;
+  countInOrder(count: () => number): number | Promise<number>;
 }
 
 /** A request of an ACL user is checked on arrival, but the rules may change before it runs. */

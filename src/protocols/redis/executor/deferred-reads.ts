@@ -1,4 +1,5 @@
-// What the commands of one read have left for later steps (commands/long-reads.ts).
+// Completes the commands of a read that were deferred as too long, in chunks on a pinned revision
+// (../commands/long-reads.ts).
 
 import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import type { DataReader, Work } from "../../../state/keyspace/index.ts";
@@ -11,10 +12,10 @@ const cancelled = new ErrorReply(
   "ERR the read was cancelled: its client has closed the connection",
 );
 
-export interface StepParts {
+export interface ChunkParts {
   readonly pinned: PinnedReader;
   readonly isAbandoned: (() => boolean) | undefined;
-  /** As the one that has deferred the reads, but it defers nothing. */
+  /** Like the execution that deferred the reads, but it defers nothing. */
   executionOn(reader: DataReader): Execution;
   onUsed(uses: KeyUses): void;
 }
@@ -27,26 +28,26 @@ export function deferredElementCount({ deferred = [] }: Execution): number {
 export function* completeReplies<T extends Reply[] | undefined>(
   execution: Execution,
   replies: T,
-  parts: StepParts,
+  parts: ChunkParts,
 ): ReadSteps<T> {
   parts.onUsed(execution.uses);
   const { work } = execution;
-  const stepsEnd = work.steps + readStepsMax;
+  const workEnd = work.steps + readStepsMax;
   for (const deferred of execution.deferred ?? []) {
     (replies as Reply[])[deferred.at] =
-      work.steps > stepsEnd ? exhausted : yield* replyOf(work, stepsEnd, deferred, parts);
+      work.steps > workEnd ? exhausted : yield* replyOf(work, workEnd, deferred, parts);
   }
   return replies;
 }
 
 function* replyOf(
   work: Work,
-  stepsEnd: number,
+  workEnd: number,
   deferred: DeferredRead,
-  parts: StepParts,
+  parts: ChunkParts,
 ): ReadSteps<Reply> {
   const { read, databaseIndex, touches } = deferred;
-  function* step<T>(call: (execution: Execution) => T | ErrorReply): ReadSteps<T> {
+  function* chunk<T>(call: (execution: Execution) => T | ErrorReply): ReadSteps<T> {
     let last: { readonly execution: Execution; readonly result: T | ErrorReply } | undefined;
     yield (reader) => {
       const execution = parts.executionOn(reader);
@@ -64,13 +65,13 @@ function* replyOf(
   const steps = read.steps({
     pinned: parts.pinned,
     work,
-    run: (name, args) => step((execution) => execution.run(databaseIndex, name, args)),
+    run: (name, args) => chunk((execution) => execution.run(databaseIndex, name, args)),
     read: (keys, part) =>
-      step((execution) => execution.read(databaseIndex, keys === "own" ? "none" : "read", part)),
+      chunk((execution) => execution.read(databaseIndex, keys === "own" ? "none" : "read", part)),
   });
   while (parts.isAbandoned?.() !== true) {
     const next = nextOf(steps);
-    if (work.steps > stepsEnd) {
+    if (work.steps > workEnd) {
       return tooLarge;
     }
     if (next.done === true) {

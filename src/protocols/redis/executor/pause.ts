@@ -1,8 +1,8 @@
-// CLIENT PAUSE on a member: clients wait before their next command, or before their next write.
+// CLIENT PAUSE on one member: clients wait before their next command, or before their next write.
 //
-// The pause itself is in the replicated state (commands/client-pause.ts). A member hears of it from
-// the member that was asked, or else when the log refuses its next write. So no write passes, also
-// on a member that was out of reach or has restarted.
+// The pause itself is in the replicated state. A member learns of it from the member that got the
+// command, or else when the log refuses its next write. So no write passes, even on a member that
+// was unreachable or has restarted.
 
 import { type Clock, type Timer, utf8 } from "../../../base/index.ts";
 import type { RedisCommand } from "../../../wire/index.ts";
@@ -10,17 +10,17 @@ import { clientPauseCommand, type PauseState } from "../commands/client-pause.ts
 import { errorReplyOf } from "../errors.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 
-/** During a pause, in case that the news of its end gets lost. */
+/** Polls during a pause, in case the notification of its end is lost. */
 const refreshIntervalMs = 1_000;
 
 type Execute = (command: RedisCommand) => Promise<readonly Reply[]>;
 
 export class Pause {
-  /** Those that wait for its end. */
+  /** The clients that wait for its end. */
   readonly clients = new Set<object>();
   /**
-   * What entries name. It rises only with a refusal: then those under way are refused too, and all
-   * are sent again in their order.
+   * The number of the pause that proposals acknowledge. It rises only with a refusal: the pending
+   * proposals are then refused too, and all are sent again in order.
    */
   heededNumber = 0;
   readonly #clock: Pick<Clock, "after" | "monotonicMs">;
@@ -94,7 +94,7 @@ export class Pause {
     }
   }
 
-  /** The member stops. Who waits is never resumed. */
+  /** On shutdown. Waiting clients are never resumed. */
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -108,7 +108,7 @@ export class Pause {
     return this.isOn && (this.#stopsReads || isWrite);
   }
 
-  /** Resolves when writes may go on; undefined for now. */
+  /** Resolves when writes may go on; undefined if they may now. */
   forWrites(): Promise<void> | undefined {
     return this.isOn ? this.over() : undefined;
   }

@@ -1,5 +1,5 @@
-// Where commands take very long, other entries of the log have their turn before the next ones. So
-// these are proposed again. The same goes for those behind a command that is too much work.
+// Proposes again the commands that an entry has postponed. It does so when earlier ones took very
+// long, to let other entries in, and after a command that was too much work.
 
 import type { OnReplies } from "../../../admission/index.ts";
 import { tooLarge } from "../commands/limits.ts";
@@ -10,8 +10,8 @@ import type { Reply } from "../resp/reply.ts";
 export interface Writes {
   /** Proposes those from `first` on, and may answer the last ones with `postponed`. */
   write(first: number, onReplies?: OnReplies<Reply>): Promise<readonly Reply[]>;
-  /** Resolves when those have proposed theirs of whom nothing was executed. */
-  nextTurn(): Promise<void>;
+  /** Resolves when the clients of which nothing was executed have proposed again. */
+  nextTick(): Promise<void>;
   /** The reply to a command that was too much work, while none behind it has been executed. */
   onRefused(at: number): Promise<Reply> | Reply;
 }
@@ -37,7 +37,7 @@ export async function writeToEnd(
   }
   if (done > 0) {
     onReplies?.(first, executed);
-    await writes.nextTurn();
+    await writes.nextTick();
   }
   return [...executed, ...(await writeToEnd(writes, onReplies, first + done))];
 }
@@ -46,7 +46,7 @@ function isProvisional(reply: Reply | undefined): boolean {
   return reply === postponed || reply === tooLarge;
 }
 
-/** Tells of the replies before the first one that may yet change. */
+/** Passes on the replies before the first provisional one. */
 function whileFinal(onReplies: OnReplies<Reply>, first: number): OnReplies<Reply> {
   let end = -1;
   return (at, replies) => {

@@ -1,4 +1,4 @@
-// Sends Redis commands to the log, with all that every member must know to execute them alike.
+// Proposes Redis commands to the log, with all that members need to execute them deterministically.
 
 import { ReauthorizedWrites } from "../../../admission/index.ts";
 import { type Caller, emptyBytes, isSystem, QuorateError, type Rng } from "../../../base/index.ts";
@@ -47,7 +47,7 @@ export class Proposer {
     this.#renewed = new ReauthorizedWrites(parts.node);
   }
 
-  /** Commands that are executed in one step. */
+  /** Proposes commands that are executed atomically. */
   async transaction(caller: Caller, request: Omit<Request, "seed">): Promise<RedisOutcome> {
     // What a script asks may depend on it.
     const seed = this.#newSeed();
@@ -63,7 +63,7 @@ export class Proposer {
     return outcome;
   }
 
-  /** Commands of any connections. `take` hears of each part of them, in their order. */
+  /** Proposes a batch from any connections. `take` gets the outcome part by part, in order. */
   async pipeline(
     caller: Caller,
     commands: readonly DataCommand[],
@@ -86,7 +86,7 @@ export class Proposer {
     while (outcome instanceof Unanswered) {
       const rest = commands.slice(done);
       const answered = await this.#parts.answers.answer(rest, outcome.queries, ++retry);
-      if (!answered.mayQuery && firstStepLength(rest) < rest.length) {
+      if (!answered.mayQuery && firstGroupLength(rest) < rest.length) {
         return this.#oneByOne(caller, rest, take);
       }
       const request = this.#requestOf(rest, mayEndEarly, (seed + done) >>> 0);
@@ -95,10 +95,10 @@ export class Proposer {
     take(outcome);
   }
 
-  /** No script shall fail because others beside it ask too much. */
+  /** A script must not fail because others in its entry have too many queries. */
   async #oneByOne(caller: Caller, commands: DataCommand[], take: OnOutcome): Promise<void> {
     while (commands.length > 0) {
-      await this.pipeline(caller, commands.splice(0, firstStepLength(commands)), false, take);
+      await this.pipeline(caller, commands.splice(0, firstGroupLength(commands)), false, take);
     }
   }
 
@@ -126,7 +126,7 @@ export class Proposer {
     return { mayQuery, countedWords, receivers: scriptReceivers(answers.subscribers, commands) };
   }
 
-  /** One entry, once no pause holds it. If it has scripts, its outcome may be `Unanswered`. */
+  /** Proposes one entry, after any CLIENT PAUSE. With scripts its outcome may be `Unanswered`. */
   async execute(caller: Caller, request: Request, onPart?: OnOutcome): Promise<RedisOutcome> {
     const { pause } = this.#parts;
     for (;;) {
@@ -138,7 +138,7 @@ export class Proposer {
         return outcome;
       }
       pause.heed(outcome.state);
-      // Also where this has ended the pause: the entries that have waited for that go first.
+      // Also if that has ended the pause: the entries that were waiting for it go first.
       await pause.forWrites();
     }
   }
@@ -163,11 +163,12 @@ export class Proposer {
     if (hasScripts) {
       Object.assign(transaction, this.#forScripts(request));
     }
-    const noted = (outcome: RedisOutcome): RedisOutcome => {
+    const recorded = (outcome: RedisOutcome): RedisOutcome => {
       lookups.record(outcome.uses);
       return outcome;
     };
-    const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
+    const onResult =
+      onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(recorded(value)));
     const hasReturn = isSystem(caller) && request.commands?.some(({ isReturn }) => isReturn);
     const deadlineMs = hasReturn === true ? Number.POSITIVE_INFINITY : undefined;
     const result = await this.#renewed.run(caller, (current) => {
@@ -179,14 +180,20 @@ export class Proposer {
         const acl = aclOf(node.auth, current.user);
         transaction.aclRules = acl && hasScripts ? acl.encoded : emptyBytes;
       }
-      return node.operations.execute(this.#parts.operation, transaction, current, tell, deadlineMs);
+      return node.operations.execute(
+        this.#parts.operation,
+        transaction,
+        current,
+        onResult,
+        deadlineMs,
+      );
     });
-    return noted(outcomeOf(result));
+    return recorded(outcomeOf(result));
   }
 }
 
 /** Of the first command, or of the transaction that it begins. */
-function firstStepLength(commands: readonly DataCommand[]): number {
+function firstGroupLength(commands: readonly DataCommand[]): number {
   const next = commands.findIndex((command, at) => at > 0 && !isJoined(command));
   return next < 0 ? commands.length : next;
 }

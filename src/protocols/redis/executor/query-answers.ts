@@ -1,4 +1,5 @@
-// Answers what scripts ask the member of their client (scripts/member-queries.ts).
+// Answers the queries of scripts that only the client's member can: INFO, PUBSUB, WAIT and the
+// receivers of PUBLISH. The script is then run again with the answers.
 
 import { totalLength, utf8 } from "../../../base/index.ts";
 import { RedisAnswer } from "../../../wire/index.ts";
@@ -14,7 +15,7 @@ import {
 } from "../commands/scripts/member-queries.ts";
 import type { DataCommand, Subscribers } from "./contract.ts";
 
-/** Each one mostly gets a script past one more query that depends on an earlier answer. */
+/** A retry mostly gets a script past one more query that depends on an earlier answer. */
 const retriesMax = 8;
 /** @limit scripts: Replies of `INFO` and `PUBSUB` to one script. It is rolled back. */
 const answersBytesMax = 256 * 1024;
@@ -35,7 +36,7 @@ export const noSubscribers: Subscribers = {
   allCount: () => 0,
   allNameCount: () => 0,
   allReceivers: () => 0,
-  countInTurn: (count) => count(),
+  countInOrder: (count) => count(),
   distinctNameCount: () => 0,
 };
 
@@ -50,7 +51,7 @@ export class QueryAnswers {
     this.#bytesMax = Math.min(answersBytesMax, requestBytesMax / 5);
   }
 
-  /** What `commands` are sent with when they have had these queries. `retry` counts from 1. */
+  /** The answers with which `commands` are run again. `retry` counts from 1. */
   async answer(
     commands: readonly DataCommand[],
     queries: readonly Query[],
@@ -70,7 +71,7 @@ export class QueryAnswers {
       const count = (): number => this.#resultOf(query).count as number;
       const result =
         query.kind === "publish"
-          ? { count: await this.subscribers.countInTurn(count) }
+          ? { count: await this.subscribers.countInOrder(count) }
           : this.#resultOf(query);
       answers.add(query, result);
     }

@@ -1,5 +1,5 @@
-// Runs scripts as reads. They may need answers of their member, and one that is not known yet is
-// stored before it is answered, since its client will send only its hash from then on.
+// Runs read-only scripts without the log. One that has queries is run again with the answers. One
+// that is not cached yet is stored before the reply, since its client will send only its hash next.
 
 import { system, totalLength } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";

@@ -1,6 +1,6 @@
-// What PUBLISH answers in a script. Every member runs the script and must get the same, so the
-// counts go into the log with it. It is not known before which channels it will use: those are
-// counted that it is given, as keys or arguments. For others it must ask, and be sent again.
+// Precomputes the replies of PUBLISH in scripts. Every member runs the script and must get the
+// same, so the counts go into the log with it. Its channels are not known beforehand, so its keys
+// and arguments are counted. For any other channel it must query, and be proposed again.
 
 import type { RedisCommand, RedisReceivers } from "../../../wire/index.ts";
 import type { Command } from "../commands/command.ts";
@@ -8,7 +8,7 @@ import { loggedCommands } from "../commands/index.ts";
 import { channelKey, likelyChannels } from "../commands/publishing.ts";
 import type { Subscribers } from "./contract.ts";
 
-/** Of each call. Most scripts publish nothing, so this must cost little. */
+/** For each call. Most scripts publish nothing, so this must be cheap. */
 const wordsMax = 32;
 const patternMatchesMax = 1_024;
 
@@ -17,7 +17,7 @@ export function countedWordsWith(patternCount: number): number {
   return Math.min(wordsMax, Math.floor(patternMatchesMax / patternCount));
 }
 
-/** Only channels that somebody hears, each once. */
+/** Only channels with subscribers, each once. */
 export function scriptReceivers(
   subscriptions: Pick<Subscribers, "allNameCount" | "allReceivers">,
   commands: readonly RedisCommand[],

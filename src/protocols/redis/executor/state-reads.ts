@@ -1,4 +1,4 @@
-// Executes commands that only read, on the state of this member.
+// Runs a function over the keyspace of this member as a linearizable read.
 
 import { permissionsOf } from "../../../admission/index.ts";
 import type { Caller, Rng } from "../../../base/index.ts";
@@ -28,12 +28,12 @@ export type Read<T> = (execution: Execution) => T;
 
 export type Replies = Reply[] | undefined;
 
-/** A read to be made again: in steps for so many elements, or with room for so many bytes. */
+/** A read that must be repeated: in chunks for `size` elements, or with memory for `size` bytes. */
 class Unfinished {
-  readonly needs: "steps" | "room";
+  readonly needs: "chunks" | "memory";
   readonly size: number;
 
-  constructor(needs: "steps" | "room", size: number) {
+  constructor(needs: "chunks" | "memory", size: number) {
     this.needs = needs;
     this.size = size;
   }
@@ -69,7 +69,7 @@ export class StateReads {
     );
   }
 
-  /** A string, null where there is no key; undefined unless it can be told at once. */
+  /** The fast path of GET: null for a missing key; undefined if it cannot be answered at once. */
   string(caller: Caller, databaseIndex: number, key: Uint8Array): Uint8Array | null | undefined {
     const { auth, dataReads } = this.#node;
     const range = auth.enabled ? rangeOfKey(databaseIndex, key) : everything;
@@ -88,8 +88,8 @@ export class StateReads {
   }
 
   /**
-   * As `run`, and long reads go in steps. Replies for which there is no memory are read again when
-   * there is.
+   * As `run`, but long reads go in chunks, and a reply for which there is no memory is read again
+   * when there is.
    */
   replies<T extends Replies>(
     caller: Caller,
@@ -102,9 +102,9 @@ export class StateReads {
     const attempt: Read<T | Unfinished> = (execution) => {
       const replies = read(execution);
       if (execution.deferred !== undefined) {
-        return new Unfinished("steps", deferredElementCount(execution));
+        return new Unfinished("chunks", deferredElementCount(execution));
       }
-      // Right where they are made: reads that have waited together run one after the other.
+      // Admitted as soon as they exist: reads that have waited together run one after the other.
       return execution.keySpace.reader.missingBytes === undefined
         ? admitted(replies, large)
         : replies;
@@ -113,8 +113,8 @@ export class StateReads {
       if (!(value instanceof Unfinished)) {
         return value;
       }
-      if (value.needs === "steps") {
-        const replies = this.#inSteps(caller, ranges, read, value.size, requester);
+      if (value.needs === "chunks") {
+        const replies = this.#inChunks(caller, ranges, read, value.size, requester);
         return replies.then((each) => finish(admitted(each, large)));
       }
       const again = (): T | Promise<T> =>
@@ -136,7 +136,7 @@ export class StateReads {
     let uses: KeyUses | undefined;
     const execute: DataRead<T> = (data, nowMs, horizon) => {
       const execution = this.#execution(caller, data, nowMs, horizon, seed, true);
-      // Where it has been called before, something was not in memory.
+      // It is called again if something was not in memory.
       uses = execution.uses;
       return read(execution);
     };
@@ -148,7 +148,7 @@ export class StateReads {
     return result instanceof Promise ? result.then(count) : count(result);
   }
 
-  #inSteps<T extends Replies>(
+  #inChunks<T extends Replies>(
     caller: Caller,
     ranges: readonly KeyRange[],
     read: Read<T>,
@@ -201,14 +201,14 @@ export class StateReads {
 
 function admitted<T extends Replies>(replies: T, large: LargeReplies | null): T | Unfinished {
   const sizeBytes = large === null ? 0 : sizeOfReply(replies);
-  return large === null || large.admits(sizeBytes) ? replies : new Unfinished("room", sizeBytes);
+  return large === null || large.admits(sizeBytes) ? replies : new Unfinished("memory", sizeBytes);
 }
 
 function refuse(): never {
   throw new ErrorReply(`ERR ${noRoomForReply}`);
 }
 
-/** One reply at least; no more once the time `isOver`. */
+/** Executes at least one command, and stops once `isOver`. */
 export function runAll(
   execution: Execution,
   commands: readonly DataCommand[],

@@ -171,7 +171,7 @@ export class Subscriptions {
    * Counts the receivers of a message behind the deliveries that wait, so that publishers do not
    * run ahead. With many patterns it takes as long as a delivery, too.
    */
-  countInTurn(count: () => number): number | Promise<number> {
+  countInOrder(count: () => number): number | Promise<number> {
     const isQuick = this.allNameCount("patterns") === 0 && this.delivered() === undefined;
     return isQuick ? count() : this.#deliveries.enqueue(count);
   }

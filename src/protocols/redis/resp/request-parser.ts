@@ -49,9 +49,9 @@ export class RequestParser {
   /** The client may send requests of every size. */
   isTrusted = true;
   /** A request that would take more memory is not read further until this is raised. */
-  roomBytes: number = Number.POSITIVE_INFINITY;
+  capacityBytes: number = Number.POSITIVE_INFINITY;
   /** A tighter limit of the same kind, which holds only for arguments that have not arrived yet. */
-  arrivingRoomBytes: number = Number.POSITIVE_INFINITY;
+  arrivalCapacityBytes: number = Number.POSITIVE_INFINITY;
   /** Chunks behind the one that is being read. */
   readonly #chunks = new Fifo<Buffer>();
   #chunksBytes = 0;
@@ -86,9 +86,9 @@ export class RequestParser {
     return this.#awaitedLength < 0 ? undefined : this.#awaitedLength;
   }
 
-  /** Whether that argument waits for `roomBytes`, not only for `arrivingRoomBytes`. */
-  get exceedsRoom(): boolean {
-    return this.#requestBytes + this.#awaitedLength + argumentOverheadBytes > this.roomBytes;
+  /** Whether that argument waits for `capacityBytes`, not only for `arrivalCapacityBytes`. */
+  get exceedsCapacity(): boolean {
+    return this.#requestBytes + this.#awaitedLength + argumentOverheadBytes > this.capacityBytes;
   }
 
   /** Bytes that wait to be read by `next`. */
@@ -197,7 +197,7 @@ export class RequestParser {
     if (requestBytes > requestBytesMax || this.#isTooLarge) {
       this.dropRequest();
     } else if (
-      requestBytes > this.roomBytes ||
+      requestBytes > this.capacityBytes ||
       this.#exceedsArrivalCapacity(length, requestBytes)
     ) {
       this.#awaitedLength = length;
@@ -225,7 +225,7 @@ export class RequestParser {
 
   #exceedsArrivalCapacity(length: number, requestBytes: number): boolean {
     return (
-      requestBytes > this.arrivingRoomBytes &&
+      requestBytes > this.arrivalCapacityBytes &&
       // Anonymous clients could hold up the queue for others, and their requests are short anyway.
       this.isTrusted &&
       (this.#awaitedLength >= 0 || length > this.waitingBytes)

@@ -36,7 +36,7 @@ interface Parts {
   readonly slowLog: SlowLog;
   readonly latency: LatencyMonitor;
   readonly denials: DenialListener;
-  readonly monitors: Pick<Monitors, "tellCalled">;
+  readonly monitors: Pick<Monitors, "feedScriptCalls">;
   readonly outage: Pick<Outage, "noteFailure">;
 }
 
@@ -84,7 +84,7 @@ export class CommandRecorder {
     if (answer instanceof ErrorReply) {
       statistics.erred(answer.code);
       denials.onError(session, sent, answer);
-      session.isSentAway ||= outage.noteFailure(elapsedMs);
+      session.isDraining ||= outage.noteFailure(elapsedMs);
     }
     if (slowLog.wants(name, elapsedMs * 1_000) || latency.wants(elapsedMs)) {
       this.#recordSlow(session, sent, elapsedMs);
@@ -119,7 +119,7 @@ export class CommandRecorder {
         statistics.erred(code, count);
       }
       called.denied.forEach((missing) => denials.onMissing(session, missing, "lua"));
-      monitors.tellCalled(called.lines);
+      monitors.feedScriptCalls(called.lines);
     }
   }
 

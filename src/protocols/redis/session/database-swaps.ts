@@ -1,10 +1,10 @@
-// SWAPDB changes all keys of two databases without writing any. Once it is undone, the log cannot
-// tell WATCH that a client may have read other values meanwhile. The client's member has seen it.
+// Detects SWAPDB for WATCH. It changes all keys of two databases without writing any, and once it
+// is undone the state no longer shows that a client may have read other values meanwhile.
 
 import { databasesMax } from "../../../state/keyspace/index.ts";
 import type { KeyEvent } from "../commands/execution.ts";
 
-/** Swaps have numbers from 1 on, in the order in which this member has heard of them. */
+/** Swaps are numbered from 1, in the order in which this member applied them. */
 export class DatabaseSwaps {
   count = 0;
   /** For each database, the swap that has brought what it holds. */
@@ -12,12 +12,12 @@ export class DatabaseSwaps {
   /** For each database, the last swap of which it holds nothing any more. */
   readonly #undone: number[] = [...this.#current];
 
-  /** Of the class "-". */
-  hear({ event, key, databaseIndex }: KeyEvent): void {
+  /** For an event of the class "-", which concerns whole databases. */
+  onEvent({ event, key, databaseIndex }: KeyEvent): void {
     if (event === "flushdb") {
       this.#replace(databaseIndex, 0);
     } else if (event !== "swapdb") {
-      // A member that has got the whole state may have missed a swap of any database.
+      // A member that installed a snapshot may have missed a swap of any database.
       const swap = event === "restore" ? ++this.count : 0;
       this.#current.forEach((_, index) => this.#replace(index, swap));
     } else if (key[0] !== key[1]) {

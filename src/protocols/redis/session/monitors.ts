@@ -1,5 +1,5 @@
-// MONITOR: connections that see every command of this member's Redis clients as it comes in.
-// Those of a transaction are shown when it is executed.
+// MONITOR: streams every command of this member's Redis clients as it arrives. Those of a
+// transaction are shown when it is executed.
 
 import { type Clock, utf8 } from "../../../base/index.ts";
 import { aclSubjectOf } from "../commands/acl.ts";
@@ -42,7 +42,7 @@ export class Monitors {
   }
 
   /** As in Redis, administration is not shown. `typedName` is as the client wrote it. */
-  tell({ link }: Session, line: CalledLine, typedName: Uint8Array = utf8(line.name)): void {
+  feed({ link }: Session, line: CalledLine, typedName: Uint8Array = utf8(line.name)): void {
     const { databaseIndex, name, args } = line;
     const command = this.#specs.get(name) as CommandSpec;
     if (!aclSubjectOf(command, args).categories.includes("admin")) {
@@ -52,15 +52,15 @@ export class Monitors {
   }
 
   /** What EXEC executes, which is nothing if it is aborted, and then EXEC itself. */
-  tellTransaction(session: Session, executed: readonly CalledLine[]): void {
+  feedTransaction(session: Session, executed: readonly CalledLine[]): void {
     if (!this.isEmpty) {
-      executed.forEach((line) => this.tell(session, line));
-      this.tell(session, { databaseIndex: session.databaseIndex, name: "exec", args: [] });
+      executed.forEach((line) => this.feed(session, line));
+      this.feed(session, { databaseIndex: session.databaseIndex, name: "exec", args: [] });
     }
   }
 
   /** What a script has called. */
-  tellCalled(lines: readonly CalledLine[]): void {
+  feedScriptCalls(lines: readonly CalledLine[]): void {
     for (const { databaseIndex, name, args } of this.isEmpty ? [] : lines) {
       this.#send(`${databaseIndex} lua`, [utf8(name), ...args]);
     }

@@ -1,11 +1,12 @@
-// Sends clients away from a member that cannot serve them, since a majority may go on without it.
+// Disconnects clients from a member that cannot serve them, since a majority may go on without it.
 //
 // Clients look for another server when their connection closes, and mostly not after an error. But
-// they also repeat what was not answered then. So after a timeout, the commands behind it are
-// refused, and the connection closes when all are answered (connection/incoming-requests.ts).
+// they also repeat what was unanswered then. So after a timeout a connection is drained: its
+// further commands are refused, and it closes when all are answered
+// (../connection/incoming-requests.ts).
 //
 // Other connections are not refused: workers such as BullMQ's would spin on immediate errors.
-// Subscribers and blocked clients have no timeout, so they are sent away once the outage is long.
+// Subscribers and blocked clients have no timeout, so they are failed once the outage is long.
 
 import { type Clock, QuorateError, type Timer } from "../../../base/index.ts";
 import {
@@ -17,7 +18,7 @@ import {
 import { errorReplyOf } from "../errors.ts";
 import { ErrorReply } from "../resp/reply.ts";
 
-const lookMs = 500;
+const checkIntervalMs = 500;
 /** Redis Cluster fails clients that wait for an element after as long (`cluster-node-timeout`). */
 const longMs = 15_000;
 
@@ -30,7 +31,7 @@ export class Outage {
   readonly #member: WatchedMember;
   readonly #clock: Pick<Clock, "after">;
   readonly #onLong: (refusal: ErrorReply) => void;
-  /** Without time in which the member stood still. */
+  /** Process pauses do not count. */
   #lastedMs = 0;
   #timer: Timer | undefined;
 
@@ -45,16 +46,16 @@ export class Outage {
     this.#onLong = onLong;
   }
 
-  /** To be called when a client has come. */
+  /** Call it when a client connects. */
   start(): void {
-    this.#timer ??= this.#clock.after(lookMs, this.#look);
+    this.#timer ??= this.#clock.after(checkIntervalMs, this.#check);
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  /** Undefined unless there is one. */
+  /** The error for clients during an outage; otherwise undefined. */
   get refusal(): ErrorReply | undefined {
     return this.#lastedMs >= timeoutMsMin ? this.#cause : undefined;
   }
@@ -73,10 +74,10 @@ export class Outage {
     return outage && refusals[outage];
   }
 
-  readonly #look = (): void => {
-    this.#timer = this.#clock.after(lookMs, this.#look);
+  readonly #check = (): void => {
+    this.#timer = this.#clock.after(checkIntervalMs, this.#check);
     const cause = this.#cause;
-    this.#lastedMs = cause === undefined ? 0 : this.#lastedMs + lookMs;
+    this.#lastedMs = cause === undefined ? 0 : this.#lastedMs + checkIntervalMs;
     if (cause !== undefined && this.#lastedMs === longMs) {
       this.#onLong(cause);
     }

@@ -48,7 +48,7 @@ export class Session {
   readonly access: ClientAccess;
   readonly sinceMs: number = performance.now();
   databaseIndex = 0;
-  /** As the client calls itself, and its library. */
+  /** From CLIENT SETNAME and SETINFO. */
   name = "";
   libraryName = "";
   libraryVersion = "";
@@ -61,18 +61,18 @@ export class Session {
   refusesEviction = false;
   /** After SCRIPT DEBUG YES or SYNC. */
   expectsDebugger = false;
-  /** It has had a timeout in an outage (outage.ts). */
-  isSentAway = false;
+  /** It has had a timeout during an outage, and is being disconnected (outage.ts). */
+  isDraining = false;
   /** Since MULTI. */
   transaction: QueuedCommands | undefined;
   readonly watched: WatchedKeys;
-  /** What it is subscribed to, with a character for each byte of the names. */
+  /** Its subscriptions. Names have a character for each byte. */
   readonly channels = new Set<string>();
   readonly patterns = new Set<string>();
   readonly shardChannels = new Set<string>();
-  /** Scripts are among the commands that were sent and are not executed yet. */
+  /** The commands that are not executed yet include scripts. */
   runsScripts = false;
-  /** While it is told which keys change. */
+  /** Set while CLIENT TRACKING is on. */
   tracked: TrackedClient | undefined;
   /** The name of its last command, and when that came. */
   lastCommand = "";
@@ -94,7 +94,7 @@ export class Session {
     return this.channels.size + this.patterns.size;
   }
 
-  /** In version 2 of the protocol subscribers may send few commands. */
+  /** In RESP2 a subscriber may send only a few commands. */
   get isSubscriber(): boolean {
     return this.subscriptionCount + this.shardChannels.size > 0;
   }

@@ -1,8 +1,8 @@
 // WATCH: the keys that must not change before EXEC.
 //
-// Whether a key has changed is told by its revision. A key that does not exist has none, and it may
-// be made and deleted again. So the member hears of all keys that are made, and notes those that a
-// client has found missing.
+// A key has changed if its revision has. A missing key has none, and may be created and deleted
+// again. So the member follows the creation of keys, and marks those that a client has found
+// missing.
 
 import type { StateBudget } from "../../../admission/index.ts";
 import { totalLength } from "../../../base/index.ts";
@@ -14,7 +14,7 @@ import { ErrorReply } from "../resp/reply.ts";
 import { DatabaseSwaps } from "./database-swaps.ts";
 
 /**
- * Of one client: EXEC checks all in one step. A key counts twice, as bytes and as a name.
+ * Of one client: EXEC checks all at once. A key counts twice, as bytes and as a name.
  * @limit redis: Memory of a client's watched keys, about 120,000 short ones. `WATCH` fails, and
  * `EXEC` does nothing.
  */
@@ -42,7 +42,7 @@ export class WatchRegistry {
     changes.subscribe(({ events }) => {
       for (const event of events) {
         if (event.eventClass === "-") {
-          this.#swaps.hear(event);
+          this.#swaps.onEvent(event);
         }
       }
     });
@@ -53,7 +53,7 @@ export class WatchRegistry {
   }
 }
 
-/** What all clients of a member have found missing. */
+/** The keys that clients of this member watch and have found missing. */
 export class MissingKeys {
   readonly #changes: ChangeFeed;
   /** By the name of the key. */
@@ -86,10 +86,10 @@ export class MissingKeys {
     for (const { eventClass, event, databaseIndex, key } of events) {
       if (eventClass === "n") {
         const name = nameOf(databaseIndex, key);
-        this.#clients.get(name)?.forEach((client) => client.made(name));
+        this.#clients.get(name)?.forEach((client) => client.created(name));
       } else if (eventClass === "-" && event === "restore") {
-        // The member got the whole state, and not what had changes.
-        this.#clients.forEach((clients, name) => clients.forEach((client) => client.made(name)));
+        // The member installed a snapshot, and missed the changes in it.
+        this.#clients.forEach((clients, name) => clients.forEach((client) => client.created(name)));
       }
     }
   }
@@ -101,13 +101,13 @@ export class WatchedKeys {
   readonly #swaps: DatabaseSwaps;
   readonly #budget: StateBudget;
   readonly #owner: BudgetOwner;
-  /** For each database with watched keys, the number of swaps at the first look. */
+  /** For each database with watched keys, the number of swaps at the first read. */
   readonly #swapCounts = new Map<number, number>();
   readonly #seen = new Map<string, WatchedKey>();
-  /** Names of keys that are missing or being looked at: the member tells when they are made. */
-  readonly #awaited = new Set<string>();
-  /** Of these, those that were made, though they may be gone again. */
-  readonly #made = new Set<string>();
+  /** The keys that are missing or being read, whose creation is followed. */
+  readonly #tracked = new Set<string>();
+  /** Those of them that were created, though they may be gone again. */
+  readonly #created = new Set<string>();
   #memoryBytes = 0;
   /** The client may have sent EXEC before it reads the refusal. */
   #hasRefused = false;
@@ -132,14 +132,14 @@ export class WatchedKeys {
     return this.#seen.size === 0 && !this.#hasRefused;
   }
 
-  /** A key was missing and has been made since, or it cannot be told whether one has changed. */
+  /** A missing key has been created, or it is unknown whether a key has changed. */
   get isBroken(): boolean {
     for (const [index, count] of this.#swapCounts) {
       if (this.#swaps.isSwapUndoneSince(index, count)) {
         return true;
       }
     }
-    return this.#made.size > 0 || this.#hasRefused;
+    return this.#created.size > 0 || this.#hasRefused;
   }
 
   /** Databases that have been swapped for others. That may be undone before the log has EXEC. */
@@ -149,14 +149,14 @@ export class WatchedKeys {
       .map(([index]) => index);
   }
 
-  /** Looks at the keys of these databases again. */
+  /** Reads the watched keys of these databases again. */
   async haveChangedIn(
     databases: readonly number[],
-    look: (databaseIndex: number, keys: readonly Uint8Array[]) => Promise<readonly WatchedKey[]>,
+    read: (databaseIndex: number, keys: readonly Uint8Array[]) => Promise<readonly WatchedKey[]>,
   ): Promise<boolean> {
     for (const index of databases) {
       const seen = this.all.filter(({ databaseIndex }) => databaseIndex === index);
-      const found = await look(
+      const found = await read(
         index,
         seen.map(({ key }) => key),
       );
@@ -167,18 +167,18 @@ export class WatchedKeys {
     return this.isBroken;
   }
 
-  /** Some keys were missing, and none of them has been made since. */
-  readonly areStillMissing = (): boolean => this.#awaited.size > 0 && !this.isBroken;
+  /** Some keys were missing, and none of them has been created since. */
+  readonly areStillMissing = (): boolean => this.#tracked.size > 0 && !this.isBroken;
 
-  made(name: string): void {
-    this.#made.add(name);
+  created(name: string): void {
+    this.#created.add(name);
   }
 
-  /** What is watched already stays as it was seen first. `look` tells how the others are. */
+  /** Keys that are watched already keep their first revision. `read` gets that of the others. */
   async add(
     databaseIndex: number,
     keys: readonly Uint8Array[],
-    look: (keys: readonly Uint8Array[], onLook: () => void) => Promise<readonly WatchedKey[]>,
+    read: (keys: readonly Uint8Array[], onRead: () => void) => Promise<readonly WatchedKey[]>,
   ): Promise<void> {
     const unseen = new Map(
       keys
@@ -193,35 +193,35 @@ export class WatchedKeys {
       this.#hasRefused = true;
       throw new ErrorReply("ERR too many watched keys");
     }
-    this.#count(addedBytes);
-    // Before the look, so that nothing is made unheard after it.
-    unseen.forEach((_, name) => this.#await(name));
+    this.#charge(addedBytes);
+    // Before the read, so that no later creation is missed.
+    unseen.forEach((_, name) => this.#track(name));
     try {
-      // What the member has applied to catch up was before the look.
+      // What the member applies to catch up comes before the read.
       let swapCount = this.#swaps.count;
-      const found = await look([...unseen.values()], () => {
-        unseen.forEach((_, name) => this.#made.delete(name));
+      const found = await read([...unseen.values()], () => {
+        unseen.forEach((_, name) => this.#created.delete(name));
         swapCount = this.#swaps.count;
       });
       this.#swapCounts.set(databaseIndex, this.#swapCounts.get(databaseIndex) ?? swapCount);
-      found.forEach((key) => this.#see(key));
+      found.forEach((key) => this.#remember(key));
     } catch (error) {
       unseen.forEach((_, name) => this.#forget(name));
       // Nothing if the client has gone meanwhile.
-      this.#count(-Math.min(addedBytes, this.#memoryBytes));
+      this.#charge(-Math.min(addedBytes, this.#memoryBytes));
       throw error;
     }
   }
 
-  #count(bytes: number): void {
+  #charge(bytes: number): void {
     this.#memoryBytes += bytes;
     this.#budget.charge(this.#owner, bytes);
   }
 
-  #see(key: WatchedKey): void {
+  #remember(key: WatchedKey): void {
     const name = nameOf(key.databaseIndex, key.key);
     // Unless the client has gone meanwhile.
-    if (this.#awaited.has(name)) {
+    if (this.#tracked.has(name)) {
       this.#seen.set(name, key);
       if (key.revision !== 0) {
         this.#forget(name);
@@ -229,22 +229,22 @@ export class WatchedKeys {
     }
   }
 
-  #await(name: string): void {
-    this.#awaited.add(name);
+  #track(name: string): void {
+    this.#tracked.add(name);
     this.#missing.add(name, this);
   }
 
   #forget(name: string): void {
-    this.#awaited.delete(name);
-    this.#made.delete(name);
+    this.#tracked.delete(name);
+    this.#created.delete(name);
     this.#missing.delete(name, this);
   }
 
   clear(): void {
-    this.#count(-this.#memoryBytes);
+    this.#charge(-this.#memoryBytes);
     this.#hasRefused = false;
     this.#seen.clear();
     this.#swapCounts.clear();
-    this.#awaited.forEach((name) => this.#forget(name));
+    this.#tracked.forEach((name) => this.#forget(name));
   }
 }

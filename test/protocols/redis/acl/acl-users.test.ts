@@ -118,7 +118,7 @@ it("takes no certificate or signed token for such a user: they would get past it
   expect(callers.of({ address: "", certificateName: "ann" })).toBe(nobody);
 });
 
-it("tells the dashboard that such a user has rights without roles", () => {
+it("shows the dashboard that such a user has permissions without roles", () => {
   const auth = new AuthStore();
   auth.changeAclUser(AclChange.create({ name: "ann" }));
   const { users } = usersOf({ auth } as unknown as NodeHandle, nobody);

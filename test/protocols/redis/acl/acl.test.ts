@@ -113,7 +113,7 @@ it.each([
   ["ACL DRYRUN root PING", "-acl|dryrun"],
   ["MEMORY USAGE late", "resetkeys"],
   ["CONFIG SET maxmemory 1", "-config"],
-])("refuses %s after %s at a member that has not heard of it", async (lines, rule) => {
+])("refuses %s after %s at a member that has not applied it", async (lines, rule) => {
   const [client, name] = await userWith("~* &* +@all");
   const replies = await secured.unheard(
     () => setUser(name, rule),
@@ -146,7 +146,7 @@ it("checks paused commands again, one by one", async () => {
   expect(await replies).toEqual([noCommand("set"), 1]);
 });
 
-it("gives an element to the next client when the first has lost its right", async () => {
+it("gives an element to the next client when the first has lost its permission", async () => {
   const [first, name] = await userWith("~jobs +blpop");
   const [second] = await userWith("~jobs +blpop");
   const observer = await connectTo(secured.follower, "root");
@@ -164,7 +164,7 @@ it("needs no rules for what a permitted command does by other commands", async (
   expect(await client.send("INFO")).toContain("acl_access_denied_key:");
 });
 
-it("tells a cache of readable keys only, and ends revoked subscriptions", async () => {
+it("invalidates readable keys only, and ends revoked subscriptions", async () => {
   const [, name] = await userWith("%R~c:* %W~w:* &news +@all");
   const pushes: Value[] = [];
   const client = await Resp3Client.connect(portOf(secured.follower), (push) => pushes.push(push));
@@ -227,7 +227,7 @@ it("gives no way to etcd's keys or users", async () => {
   expect(await admin.send("CONFIG SET maxmemory 0")).toBe("OK");
 });
 
-it("takes strangers for the default user while that needs no password", async () => {
+it("takes anonymous clients for the default user while that needs no password", async () => {
   await setUser("default", "on nopass ~open:* +@read");
   const early = await connectTo(secured.leader);
   expect(await sendAll(early, "EXISTS open:1;GET other")).toEqual([0, noKey]);

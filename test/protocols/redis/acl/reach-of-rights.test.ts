@@ -1,4 +1,4 @@
-// Whatever a command is given, it uses no key but those to which its caller needs the rights.
+// Whatever a command is given, it uses no key but those to which its caller needs permission.
 
 import { expect, it, vi } from "vitest";
 import { equalBytes, SeededRng } from "../../../../src/base/index.ts";

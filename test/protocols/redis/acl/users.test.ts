@@ -56,7 +56,7 @@ afterAll(async () => {
   await node.close();
 });
 
-test("strangers may log in and nothing else", async () => {
+test("anonymous clients may log in and nothing else", async () => {
   const denied = "-NOAUTH Authentication required.;";
   const wrong = "-WRONGPASS invalid username-password pair or user is disabled.;";
   const client = await talk(connect(), [
@@ -118,7 +118,7 @@ test("ACL DRYRUN is about the selected database, and names what does not exist",
   expect(await root.send("ACL DRYRUN app CLIENT NEVER")).toMatch(/^ERR unknown subcommand/);
 });
 
-test("a key goes to another database only with the right to it there", async () => {
+test("a key goes to another database only with permission for it there", async () => {
   const [app, root] = [await loggedIn("app"), await loggedIn("root")];
   await app.send("SET app:moved 1");
   for (const line of ["MOVE app:moved 1", "COPY app:moved app:b DB 0 REPLACE DB 1"]) {
@@ -129,13 +129,13 @@ test("a key goes to another database only with the right to it there", async () 
   expect(await root.send("MOVE app:moved 2")).toBe(1);
 });
 
-test("MEMORY USAGE needs the right to its key", async () => {
+test("MEMORY USAGE needs permission for its key", async () => {
   const app = await loggedIn("app");
   expect(await app.send("MEMORY USAGE app:none")).toBe(null);
   expect(await app.send("MEMORY USAGE other")).toMatch(/^NOPERM/);
 });
 
-test("ACL LOG tells what was denied, and no password", async () => {
+test("ACL LOG shows what was denied, and no password", async () => {
   const [app, root] = [await loggedIn("app"), await loggedIn("root")];
   await root.send("ACL LOG RESET");
   for (const line of [
@@ -204,7 +204,7 @@ test("ACL LIST shows what the roles of each user grant", async () => {
   ]);
 });
 
-test("a script has the rights of its caller", async () => {
+test("a script has the permissions of its caller", async () => {
   const [app, root] = [await loggedIn("app"), await loggedIn("root")];
   await root.send("SET secret 1");
   const run = (script: string, name = "EVAL") => app.send([name, script, "1", "app:n"]);

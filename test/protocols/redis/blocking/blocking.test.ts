@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { nobody, QuorateError } from "../../../../src/base/index.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
-import { LocalLine } from "../../../../src/protocols/redis/blocking/lines.ts";
+import { LocalQueue } from "../../../../src/protocols/redis/blocking/local-queues.ts";
 import { wrongType } from "../../../../src/protocols/redis/commands/execution.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
@@ -62,7 +62,7 @@ it("serves the clients of all members in the order in which they came", async ()
   expect(world.served).toEqual(['z ["k","m",1]']);
 });
 
-it("hands over in the step that brings the element, to clients of the same member", async () => {
+it("hands over in the entry that pushes the element, to clients of the same member", async () => {
   const world = await WaitingCluster.start(1);
   const { leader } = world.redis.cluster;
   await world.wait(leader, "a", "BLMOVE k l LEFT RIGHT 0");
@@ -96,7 +96,7 @@ it("keeps the order when the leader changes", async () => {
   expect(world.served).toEqual(['a ["k","1"]', 'b ["k","2"]', 'c ["k","3"]']);
 });
 
-it("passes the clients of a member that is gone, and lets a slow one keep their places", async () => {
+it("skips the clients of a member that is gone, and lets a slow one keep their positions", async () => {
   const { world, cluster, leader, first, second } = await startThree();
   for (const name of ["a", "b", "c"]) {
     await world.wait(first, name, "BLPOP k 0");
@@ -174,7 +174,7 @@ it("answers each mention of a stream that a waiting reader names twice", async (
   expect(world.served).toEqual(['a ["s",[["1-0",["f","old"]]]]', `b [${added},${added}]`]);
 });
 
-it("serves the next client after its member was cut off during the try of the first", async () => {
+it("serves the next client after its member was cut off during the attempt of the first", async () => {
   const { world, cluster, leader, first } = await startThree();
   await world.wait(first, "a", "BLPOP k 0");
   await world.wait(first, "b", "BLPOP k 0");
@@ -304,7 +304,7 @@ function processOf({ process }: SimMember): SimProcess {
 it("serves very many clients of one key without looking at all of them for each", async () => {
   const clients = await WaitingCluster.start(1);
   const { leader } = clients.redis.cluster;
-  const looks = vi.spyOn(LocalLine.prototype, "foremostOf");
+  const looks = vi.spyOn(LocalQueue.prototype, "firstWaiters");
   onTestFinished(() => looks.mockRestore());
   const numbers = Array.from({ length: 500 }, (_, at) => String(at));
   const served: Plain[] = [];
@@ -359,7 +359,7 @@ it("hands a released entry to one client with CLAIM at once, and none to one tha
   ]);
 });
 
-it("does not let every client with CLAIM try for each entry", async () => {
+it("does not let every client with CLAIM make an attempt for each entry", async () => {
   const world = await WaitingCluster.start(1);
   const { cluster } = world.redis;
   const { leader } = cluster;

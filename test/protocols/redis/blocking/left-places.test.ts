@@ -1,4 +1,4 @@
-// After which failures the log is told again of a place that a client has left.
+// After which failures the removal of a client from a wait queue is proposed again.
 
 import { expect, it, vi } from "vitest";
 import { type Clock, QuorateError } from "../../../../src/base/index.ts";
@@ -9,7 +9,7 @@ it.each([
   ["timeout", 1],
   ["stopped", 0],
   ["requestTooLarge", 0],
-] as const)("after %s, plans %i further tries", async (code, tries) => {
+] as const)("after %s, plans %i retries", async (code, tries) => {
   const after = vi.fn<Clock["after"]>();
   const failed = Promise.reject(new QuorateError(code));
   const left = new WaitQueueProposer(

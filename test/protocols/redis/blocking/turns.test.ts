@@ -1,4 +1,4 @@
-// The lines of clients that wait for elements, as the log keeps them for all members.
+// The wait queues of blocked clients, as the log keeps them for all members.
 
 import { expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../../src/base/index.ts";
@@ -82,7 +82,7 @@ it("gives what is there to the clients that came first", () => {
   expect(queue.take("3.1", "BLPOP k 0", d)).toBe(d);
 });
 
-it("lets clients of one member try together when they follow each other", () => {
+it("lets clients of one member attempt together when they follow each other", () => {
   const queue = new Queue();
   const [a, b, , d] = ["1.1", "1.1", "2.1", "1.1"].map((member) =>
     queue.take(member, "BZPOPMIN k 0"),
@@ -116,7 +116,7 @@ it("keeps clients apart that wait for other types, and keys that become somethin
   expect(queue.turns).toEqual(["k: nobody, 0"]);
 });
 
-it("gives up all places of a member that does not take its turn", () => {
+it("drops all positions of a member that does not take its element", () => {
   const queue = new Queue();
   const [a, b] = [queue.take("1.1", "BLPOP k 0"), queue.take("1.1", "BLPOP l 0")] as number[];
   const c = queue.take("2.1", "BLPOP k l 0") as number;

@@ -73,7 +73,7 @@ export class WaitingCluster {
       for (const lines of pipelines) {
         const batch = lines.map(commandOf);
         void data.commands.run(nobody, batch);
-        blocked.supply(batch);
+        blocked.signalReady(batch);
       }
     });
     await this.redis.cluster.run(100);

@@ -110,7 +110,7 @@ export class WaitingLife {
     this.#on(member, async ({ data, blocked }) => {
       const batch = line.split(";").map(commandOf);
       const replies = data.commands.run(nobody, batch);
-      blocked.supply(batch);
+      blocked.signalReady(batch);
       this.#unknown += line.includes("POP") ? 1 : 0;
       const given = elementsIn((await replies).map(plain));
       this.taken.push(...(line.includes("MOVE") ? [] : given));

@@ -1,4 +1,4 @@
-// Several elements wake several clients at once, and no more than can get one: each try is a write.
+// Several elements wake several clients at once, but no more than can get one: attempts are writes.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WaitingLines } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
@@ -39,7 +39,7 @@ const queues = [
   [readOf("BLOCK 0"), "XADD s * f v#", ["a v1 v2 v3 v4 v5"]],
 ] as const;
 
-it.each(queues)("serves %s in the step of a pipeline", async (waiting, adding, expected) => {
+it.each(queues)("serves %s in the entry of a pipeline", async (waiting, adding, expected) => {
   const { world, leader, vainTries, entries, served } = await waitingFor(waiting);
   await world.supply(leader, ...linesOf(adding));
   expect(served()).toEqual(expected);
@@ -47,7 +47,7 @@ it.each(queues)("serves %s in the step of a pipeline", async (waiting, adding, e
   expect(vainTries).not.toHaveBeenCalled();
 });
 
-it.each(queues)("serves %s in the step that several producers share", async (waiting, adding) => {
+it.each(queues)("serves %s in the entry that several producers share", async (waiting, adding) => {
   const { world, leader, vainTries, entries, served } = await waitingFor(waiting);
   await world.supplyAll(
     leader,
@@ -69,7 +69,7 @@ it.each(queues)(
   },
 );
 
-it("hands over all members of one ZADD in its step", async () => {
+it("hands over all members of one ZADD in its entry", async () => {
   const { world, leader, entries, served } = await waitingFor("BZPOPMIN k 0");
   await world.supply(leader, `ZADD k NX ${linesOf("# v#").join(" ")}`);
   expect(served()).toEqual(oneEach);

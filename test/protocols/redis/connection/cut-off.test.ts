@@ -1,4 +1,4 @@
-// Clients that only listen notice nothing when their member hears of no more changes.
+// Clients that only listen notice nothing when their member gets no more changes.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../../../src/base/index.ts";

@@ -125,7 +125,7 @@ test("connections have a name, a database, a version of the protocol and a mode 
   );
 });
 
-test("transactions are executed in one step, unless something has changed", async () => {
+test("transactions are executed atomically, unless something has changed", async () => {
   const client = await dialog([
     [
       "SET t 1;WATCH t;MULTI;INCR t;GET t;SELECT 2;GET t;PING",
@@ -321,7 +321,7 @@ test("others are served between slow reads, and what a client leaves of them is 
   expect(data.batches.length).toBeLessThan(count);
 });
 
-test("what scripts call is counted, also where others had their turn between them", async () => {
+test("what scripts call is counted, also where others ran between them", async () => {
   const { data } = world;
   const client = await dialog([["CONFIG RESETSTAT", "+OK;"]]);
   data.hasSlowReads = true;
@@ -338,7 +338,7 @@ test("what scripts call is counted, also where others had their turn between the
   expect(line).toContain("calls=3,");
 });
 
-test("others have their turn between commands that take many elements each", async () => {
+test("others are served between commands that take many elements each", async () => {
   const { data } = world;
   const client = world.connect();
   const sizesOf = async (line: string, count: number): Promise<readonly number[]> => {

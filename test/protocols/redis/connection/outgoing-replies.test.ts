@@ -33,7 +33,7 @@ function watchWrites(): readonly number[] {
   return sizes;
 }
 
-test("a client that caches gets the news of its own write together with the reply", async () => {
+test("a client that caches gets the invalidation of its write together with the reply", async () => {
   const client = await connect();
   client.send("HELLO 3\r\nCLIENT TRACKING ON\r\nGET cached\r\n");
   while ((await client.line()) !== "_") {

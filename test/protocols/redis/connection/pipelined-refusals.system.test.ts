@@ -65,12 +65,15 @@ async function sendTogether(
   return Promise.all(replies);
 }
 
-it.each([0, 1, 2])("removes in steps at its place in a pipeline, through member %i", async (at) => {
-  const lines = ["INCR n", "LPOP l", trimming, "PING", "LPOP l", "INCR n", "LLEN l"];
-  expect(await sendTogether(at, lines)).toEqual([1, "0", "OK", "PONG", "5001", 2, 4_998]);
-});
+it.each([0, 1, 2])(
+  "removes in chunks at its position in a pipeline, through member %i",
+  async (at) => {
+    const lines = ["INCR n", "LPOP l", trimming, "PING", "LPOP l", "INCR n", "LLEN l"];
+    expect(await sendTogether(at, lines)).toEqual([1, "0", "OK", "PONG", "5001", 2, 4_998]);
+  },
+);
 
-it("removes in steps what has one score", async () => {
+it("removes in chunks what has one score", async () => {
   const scored = Array.from({ length: 10_000 }, (_, at) => `${at % 2} m${at}`).join(" ");
   const lines = ["ZREMRANGEBYSCORE z -inf 0", "ZCOUNT z 1 1", "ZREMSOMEBYSCORE z 1 1 1", "ZCARD z"];
   const unknown = expect.stringContaining("unknown command");
@@ -82,7 +85,7 @@ it("removes in steps what has one score", async () => {
   ]);
 });
 
-it("removes in steps at the end of a pipeline", async () => {
+it("removes in chunks at the end of a pipeline", async () => {
   expect(await sendTogether(0, ["INCR n", trimming])).toEqual([1, "OK"]);
 });
 

@@ -141,8 +141,8 @@ test("swaps of other databases, and those before WATCH, change nothing", async (
 
 test("a swap may undo one that a member has missed by installing a snapshot", () => {
   const swaps = new DatabaseSwaps();
-  unknownChanges().events.forEach((event) => swaps.hear(event));
-  swaps.hear({ eventClass: "-", event: "swapdb", key: Uint8Array.of(0, 1), databaseIndex: 0 });
+  unknownChanges().events.forEach((event) => swaps.onEvent(event));
+  swaps.onEvent({ eventClass: "-", event: "swapdb", key: Uint8Array.of(0, 1), databaseIndex: 0 });
   expect([0, 1, 2].map((index) => swaps.isSwapUndoneSince(index, 0))).toEqual([true, true, false]);
 });
 

@@ -107,14 +107,14 @@ describe("an entry of the log", () => {
     expect(world.run("DBSIZE")).toBe(0);
   });
 
-  it("is taken back for a library that finds no room", () => {
+  it("is taken back for a library that finds no space", () => {
     const world = new CommandWorld();
     world.run("SET a 1");
     const { replies } = run(world, ["DEL a", "SCRIPT LOAD return(1)"], { isFull: true });
     expect([abortOf(replies)?.message, world.run("GET a")]).toEqual([aborted, "1"]);
   });
 
-  it("lets others have their turn behind a transaction that was taken back", () => {
+  it("yields to others after a transaction that was taken back", () => {
     const world = new CommandWorld();
     const lines = ["INCR before", "INCR within", refused, "INCR after"];
     const { next } = run(world, lines, { isPipeline: true, joined: [2] });

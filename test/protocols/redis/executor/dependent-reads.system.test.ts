@@ -1,4 +1,4 @@
-// A trial run cannot tell what a command will read after a record that is missing, or after its own
+// A dry run cannot tell what a command will read after a record that is missing, or after its own
 // writes. Such commands must not begin anew for each record.
 
 import { beforeAll, expect, it, onTestFinished, vi } from "vitest";

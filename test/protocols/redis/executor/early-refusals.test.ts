@@ -125,6 +125,6 @@ it.each([
   refusalOf(line);
 });
 
-it("tells that SORT has met no number, though its result would not fit", () => {
+it("reports that SORT has met no number, though its result would not fit", () => {
   expect(attempt("SORT words STORE d", 3_000).reply).toContain("converted into double");
 });

@@ -34,7 +34,7 @@ it("shows every member the same, and lets keys expire for all at once", async ()
   expect(await redis.run(leader, "GET a", "SET a 3 NX")).toEqual([null, "OK"]);
 });
 
-it("tells what GET answers at once, unless it is no string or others must be asked", async () => {
+it("answers GET at once, unless it is no string or others must be asked", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   await redis.run(leader, "SET a 1", "SET b 2 PX 1000", "RPUSH list 1");
@@ -104,7 +104,7 @@ it("refuses writes while there are too few followers", async () => {
   expect(await write(3)).toEqual(["NOREPLICAS Not enough good replicas to write.", "1"]);
 });
 
-it("lets no script write under a limit that has room for nothing", async () => {
+it("lets no script write under a limit that has space for nothing", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   const limit = (maxBytes: number): Promise<unknown> => {
@@ -183,7 +183,7 @@ it("does nothing when a watched key has changed", async () => {
   expect(await redis.run(leader, "GET a")).toEqual(["2"]);
 });
 
-it("takes a key that came and went while a transaction waited for room as changed", async () => {
+it("takes a key that came and went while a transaction waited for space as changed", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   const node = leader.node as unknown as NodeHandle;
@@ -302,7 +302,7 @@ it("counts keys that were looked up, and those that have expired", async () => {
   expect(leader.node?.keyUsage.expiredKeys[0]).toBe(1);
 });
 
-it("tells every member of changes, messages and expired keys, in one order", async () => {
+it("notifies every member of changes, messages and expired keys, in one order", async () => {
   const redis = await RedisCluster.start(3);
   const { cluster } = redis;
   const heard: string[][] = [];

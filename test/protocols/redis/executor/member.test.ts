@@ -57,7 +57,7 @@ test("min-replicas-to-write: nothing is written with too few followers", async (
   expect(await ask("CONFIG SET min-replicas-to-write 0", "SET text b")).toEqual(["OK", "OK"]);
 });
 
-test("notify-keyspace-events: new keys are told if n is there, also beside A", async () => {
+test("notify-keyspace-events: new keys are published if n is there, also beside A", async () => {
   const events: Value[] = [];
   const port = Number(new URL(server.clientUrls[0] ?? "").port);
   const listener = await Resp3Client.connect(port, ([kind, , text = ""]) => {
@@ -73,7 +73,7 @@ test("notify-keyspace-events: new keys are told if n is there, also beside A", a
   listener.close();
 });
 
-test("a key that is renamed or moved is new before it has left its old place", async () => {
+test("a key that is renamed or moved is new before the old one is removed", async () => {
   const events: Value[] = [];
   const port = Number(new URL(server.clientUrls[0] ?? "").port);
   const listener = await Resp3Client.connect(port, ([kind, , , text = ""]) => {

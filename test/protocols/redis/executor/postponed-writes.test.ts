@@ -5,13 +5,13 @@ import { writeToEnd } from "../../../../src/protocols/redis/executor/postponed-w
 
 const commands = ["a", "b", "c", "d", "e"];
 
-it("proposes again what had no time in its entry, in order, and tells of the rest", async () => {
+it("proposes again what had no time in its entry, in order, and reports the rest", async () => {
   const heard: unknown[] = [];
   const replies = await writeToEnd(
     {
       write: (first) =>
         Promise.resolve(commands.slice(first).map((name, at) => (at < 2 ? name : postponed))),
-      nextTurn: () => Promise.resolve(),
+      nextTick: () => Promise.resolve(),
       onRefused: () => tooLarge,
     },
     (at, some) => heard.push([at, ...some]),
@@ -23,7 +23,7 @@ it("proposes again what had no time in its entry, in order, and tells of the res
   ]);
 });
 
-it("keeps a refusal if a later command was executed, and tells of none before it", async () => {
+it("keeps a refusal if a later command was executed, and reports none before it", async () => {
   const heard: unknown[] = [];
   const replies = await writeToEnd(
     {
@@ -32,7 +32,7 @@ it("keeps a refusal if a later command was executed, and tells of none before it
         onReplies?.(2, ["c"]);
         return Promise.resolve(["a", tooLarge, "c"]);
       },
-      nextTurn: () => Promise.resolve(),
+      nextTick: () => Promise.resolve(),
       onRefused: () => "b",
     },
     (at, some) => heard.push([at, ...some]),

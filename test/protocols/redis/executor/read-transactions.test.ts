@@ -36,7 +36,7 @@ it("ends after 800 MB, by itself and within a pipeline", async () => {
   expect([errors[97], errors[101]]).toEqual([undefined, exhausted]);
 });
 
-it("counts the steps of scripts", async () => {
+it("counts the work of scripts", async () => {
   const redis = await clusterWith("SET a 1");
   const commands = times(4, "EVAL_RO repeat\nuntil(nil) 0");
   const replies = await redis.on(redis.cluster.leader, (data) =>

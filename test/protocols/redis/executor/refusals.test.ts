@@ -1,4 +1,4 @@
-// Commands that would do more than one step may: they are refused before most of it is done, and
+// Commands that would do more than one entry may: they are refused before most of it is done, and
 // exactly when earlier versions refused them, since every member must come to the same.
 
 import { expect, it } from "vitest";

@@ -27,7 +27,7 @@ it.each([
     "assert(call('BITPOS', 'b', 1, i) == 8 * i + 7)",
   ],
   ["DBSIZE", "", "call('SET', i, 1) assert(call('DBSIZE') == i)"],
-])("counts less than 1,000 steps for each %s", (_, before, repeated) => {
+])("counts less than 1,000 work units for each %s", (_, before, repeated) => {
   const count = 3_000;
   const replica = new Replica();
   replica.apply(["EVAL", `${call} ${before}`, "0"]);

@@ -1,4 +1,4 @@
-// Reads take shorter ways through the store than commands of the log, to the same reply.
+// The fast paths of reads give the same replies as commands of the log.
 
 import { expect, it } from "vitest";
 import { CommandWorld } from "../support/command-world.ts";

@@ -1,5 +1,5 @@
 // What all Redis connections together keep on a member is bounded, and those that want much leave
-// room for the others.
+// memory for the others.
 
 import { expect, it } from "vitest";
 import { BufferedTotal } from "../../../../src/net/listener/index.ts";

@@ -1,5 +1,5 @@
-// Before a command is executed it is tried out, to learn which records it will need. The trial must
-// come as far as the command does, though it is not shown rows but lists them.
+// A dry run of a command finds the records that it will need. It must get as far as the command
+// does, although it only lists rows instead of reading them.
 
 import { expect, it } from "vitest";
 import { copyBytes, utf8 } from "../../../../src/base/index.ts";
@@ -17,7 +17,7 @@ import { CommandWorld } from "../support/command-world.ts";
 
 const members = 200;
 
-it("tries out what a command stores from large collections", () => {
+it("dry-runs what a command stores from large collections", () => {
   const world = new CommandWorld();
   const names = Array.from({ length: members }, (_, at) => `member${at}`);
   world.run("ZADD", "zset", ...names.flatMap((name, at) => [at, name]));

@@ -1,4 +1,4 @@
-// Long reads take turns, so one that nobody waits for any more would hold up those behind it.
+// Long reads are queued, so one that nobody waits for any more would hold up those behind it.
 
 import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";

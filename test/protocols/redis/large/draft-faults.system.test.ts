@@ -1,4 +1,4 @@
-// Large results are stored in steps while simulated members fail, and while the sources change.
+// Large results are stored in chunks while simulated members fail, and while the sources change.
 
 import { expect, it, vi } from "vitest";
 import { must, nobody, SeededRng } from "../../../../src/base/index.ts";
@@ -110,7 +110,7 @@ it("shows whole results of one moment only, keeps what it acknowledged, and leav
   expect(await leftoversOf(redis)).toEqual([0, false]);
 }, 120_000);
 
-it("stops at the quota, and gives the space of its draft back at once", async () => {
+it("stops at the quota, and gives the space of its staging key back at once", async () => {
   using _ = limitRecords(recordsMax);
   const redis = await start(1);
   const { leader } = redis.cluster;

@@ -120,7 +120,7 @@ it.each([
   ["BITPOS ones 0", 40_000_000],
   ["BITPOS ones 0 0 -1", -1],
   ["BITPOS zeros 1", lastBit],
-])("answers %s in steps", async (line, expected) => {
+])("answers %s in chunks", async (line, expected) => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   const fill = (key: string, byte: number): string =>

@@ -61,7 +61,7 @@ test("a long transaction is done as a whole, or refused as a whole", async () =>
   expect((await client.reads(done)) === done).toBe(true);
 }, 60_000);
 
-test("more large requests than the memory holds take turns, and none is refused", async () => {
+test("more large requests than the memory holds are queued, and none is refused", async () => {
   const world = await open(new BufferedTotal(48 * mebibyte));
   const value = "v".repeat(6 * mebibyte);
   const single = request("STRLEN", value);
@@ -107,9 +107,12 @@ test.for([
   expect(new Set(replies)).toEqual(new Set([expected]));
 });
 
-test("a client that has not logged in gets no turn to hold", () => {
+test("a client that has not logged in gets no reservation", () => {
   const awaitedLength = (isTrusted: boolean): number | undefined => {
-    const parser = Object.assign(new RequestParser(), { isTrusted, arrivingRoomBytes: 128 * 1024 });
+    const parser = Object.assign(new RequestParser(), {
+      isTrusted,
+      arrivalCapacityBytes: 128 * 1024,
+    });
     const sent = request("AUTH", ...Array<string>(9).fill("v".repeat(16_000)));
     parser.feed(Buffer.from(sent.slice(0, -100)));
     parser.next();
@@ -130,14 +133,14 @@ test("INFO counts all bytes of a long value", async () => {
   expect(line).toBe(`total_net_input_bytes:${sent.length + info.length}`);
 });
 
-test("a request of many such values takes its turn among the large ones", async () => {
+test("a request of many such values is queued among the large ones", async () => {
   const world = await open(new BufferedTotal(64 * mebibyte));
   const sent = request("EXISTS", ...Array<string>(12).fill("v".repeat(400_000)));
   const replies = Array.from({ length: 30 }, () => world.connect().send(sent).line());
   expect(new Set(await Promise.all(replies))).toEqual(new Set([":0"]));
 });
 
-test("a request that waits for its turn is executed though its client has closed its side", async () => {
+test("a request that is queued is executed though its client has closed its side", async () => {
   const buffered = new BufferedTotal();
   const world = await open(buffered);
   const first = world.connect().send(`*2\r\n$6\r\nSTRLEN\r\n$${32 * mebibyte}\r\n`);

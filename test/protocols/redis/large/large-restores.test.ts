@@ -122,7 +122,7 @@ it("unpacks a sparse bitmap piece by piece, and stores only its ones", () => {
   expect(world.run("BITPOS", "bits", 1, runBytes + 1)).toBe(8 * 2 * runBytes + 7);
 });
 
-it("stores nothing of a draft that has expired", () => {
+it("stores nothing of a staging key that has expired", () => {
   const world = new CommandWorld();
   const deadlineMs = world.run("RESTOREPART key draft 0 0 text") as number;
   world.pass(draftLifeMs + 1);

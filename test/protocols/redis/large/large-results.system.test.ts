@@ -97,7 +97,7 @@ it.each([
   "GEORADIUS g 13 38 500 KM STORE d",
   ...["z", "s", "l", "h", "x"].map((key) => `COPY ${key} d REPLACE`),
   "LINSERT l AFTER 1146 new",
-])("%s does in steps what it does at once", async (line) => {
+])("%s does in chunks what it does at once", async (line) => {
   const outcome = async () => {
     await client.send("SET d old EXAT 4000000000");
     await takeEvents();

@@ -1,4 +1,4 @@
-// Long reads leave the member to others between their steps, and see none of what these do.
+// Long reads leave the member to others between their chunks, and see none of what these do.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { finish, nobody, utf8 } from "../../../../src/base/index.ts";
@@ -76,7 +76,7 @@ function interrupt(redis: RedisCluster, meanwhile: () => Promise<unknown>): void
 
 const named = reads.map((line) => [line.slice(0, 45), line]);
 
-it.each(named)("answers %s as in one step at its beginning", async (_, line) => {
+it.each(named)("answers %s as at its beginning", async (_, line) => {
   const redis = await filled(line);
   const { leader } = redis.cluster;
   const atOnce = await redis.on(leader, (data) => ask(data, line, 1e9));
@@ -96,7 +96,7 @@ it.each([
   ["IDLE 300000 - + 60", 60],
   ["IDLE 300000 - + 200", 200],
   ["IDLE 300000 9 470 1000 consumer", 116],
-])("lists in steps what is pending: %s", async (options, count) => {
+])("lists in chunks what is pending: %s", async (options, count) => {
   const redis = await filled("stream");
   const { leader } = redis.cluster;
   const list = async (data: Executor, atOnce: number): Promise<unknown[]> => {
@@ -116,7 +116,7 @@ it.each([
   expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
 });
 
-it("lists consumers in steps", async () => {
+it("lists consumers in chunks", async () => {
   const redis = await filled("crowded");
   const { leader } = redis.cluster;
   const list = async (data: Executor, atOnce: number): Promise<string[]> =>
@@ -134,7 +134,7 @@ it("lists consumers in steps", async () => {
   expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
 });
 
-it("shows many consumers in few steps, and in little memory", async () => {
+it("shows many consumers in few chunks, and in little memory", async () => {
   const redis = await filled("stream");
   const { leader } = redis.cluster;
   const claims = numbers.slice(0, 500).map((at) => `XCLAIM stream group c${at} 0 ${at + 1} JUSTID`);
@@ -196,7 +196,7 @@ it.each([
   "SORT list BY none LIMIT 500 10",
   "XPENDING stream group IDLE 300000 - + 10",
   "XINFO STREAM stream FULL",
-])("answers %s in one step, since it ends soon", async (line) => {
+])("answers %s in one chunk, since it ends soon", async (line) => {
   const redis = await filled(line);
   const { leader } = redis.cluster;
   const inSteps = vi.spyOn((leader.node as QuorateNode).dataReads, "readInChunks");
@@ -229,7 +229,7 @@ it.each([
   expect(new Set(repeated.slice(0, 600)).size).toBeGreaterThan(400);
 });
 
-it("repeats the elements of a small collection in steps", async () => {
+it("repeats the elements of a small collection in chunks", async () => {
   const redis = await filled();
   const { leader } = redis.cluster;
   await redis.run(leader, "HSET small a 1 b 2", "ZADD ranked 1 a 2 b");
@@ -243,7 +243,7 @@ it("repeats the elements of a small collection in steps", async () => {
   expect(await drawn("ZRANDMEMBER ranked -200 WITHSCORES")).toEqual(["a 1", "b 2"]);
 });
 
-it("merges sets that take several steps", async () => {
+it("merges sets that take several chunks", async () => {
   const redis = await RedisCluster.start(1, {
     memoryBudgetBytes: 1 << 28,
     pageSizeBytesMax: 8_192,
@@ -297,7 +297,7 @@ it("leaves the rest of a pipeline for later, so that one long reply is made at a
   expect([value, (found as string[]).toSorted(), rest]).toEqual(["v1", keys, []]);
 });
 
-it("searches in steps for the random key that has not expired with all others", async () => {
+it("searches in chunks for the random key that has not expired with all others", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   const script = "for\ti=1,20000\tdo\tredis.call('set',i,1,'px',1000)\tend";

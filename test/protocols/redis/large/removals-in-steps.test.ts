@@ -47,7 +47,7 @@ it.each([
   ["LTRIM l 12 -1", "OK"],
   ["LTRIM l 1 0", "OK"],
   ["LTRIM l -8 15", tooLarge.message],
-])("does %s in small steps as in one", async (line, expected) => {
+])("does %s in small chunks as in one", async (line, expected) => {
   const [stepped, whole] = [filled(), filled()];
   let steps = 0;
   const reply = await inSteps(stepped, line, () => steps++);
@@ -101,7 +101,7 @@ it("keeps what LTRIM is to keep while others take elements", async () => {
   expect(world.run("LRANGE l 0 -1")).toEqual(members.slice(0, 4));
 });
 
-it("tells the error of a step", async () => {
+it("returns the error of a chunk", async () => {
   const world = filled();
   const reply = await inSteps(
     world,
@@ -118,7 +118,7 @@ function listOf(length: number, period: number): CommandWorld {
   return world;
 }
 
-it.each([0, 1, -1, 5, 7, -7, 1_000, -1_000])("does LREM l %i x as in one step", async (count) => {
+it.each([0, 1, -1, 5, 7, -7, 1_000, -1_000])("does LREM l %i x as in one entry", async (count) => {
   for (const length of [100, 200, 201]) {
     for (const period of [1, 3, 39, 40, 41, 199]) {
       const [stepped, whole] = [listOf(length, period), listOf(length, period)];
@@ -162,7 +162,7 @@ it.each([
   ["XTRIM x MAXLEN ~ 0 LIMIT 15 DELREF", 15],
   ["XTRIM x MAXLEN ~ 0 LIMIT 0 DELREF", 30],
   ["XTRIM x MAXLEN 0 ACKED", 12],
-])("does %s on a stream as in one step", async (line, count) => {
+])("does %s on a stream as in one entry", async (line, count) => {
   const [stepped, whole] = [stream(), stream()];
   let steps = 0;
   expect([await inSteps(stepped, line, () => steps++), whole.run(line)]).toEqual([count, count]);
@@ -196,7 +196,7 @@ it.each(["XGROUP SETID x g 0", "XTRIM x MAXLEN 1"])("sends nothing for %s", asyn
   expect(await inSteps(stream(), line, () => expect.unreachable())).toBe(tooLarge);
 });
 
-it("goes on with smaller steps after one was refused", async () => {
+it("goes on with smaller chunks after one was refused", async () => {
   const world = stream();
   const limits: unknown[] = [];
   const run: Run = async (name, args) => {
@@ -215,7 +215,7 @@ it.each([
   "ZREMRANGEBYRANK k 0 11",
   "ZREMRANGEBYRANK k 0 -4",
   "ZREMRANGEBYLEX same [03 (17",
-])("finishes %s where its elements become too large for a step", async (line) => {
+])("finishes %s where its elements become too large for a chunk", async (line) => {
   const [stepped, whole] = [filled(), filled()];
   let writes = 0;
   const run: Run = async (name, args) => {

@@ -43,7 +43,7 @@ it.each(lines)("executes %s", (line) => {
   expect(String(plain(world.execute(0, name, args))).slice(0, 100)).not.toMatch(/^(ERR|WRONG)/);
 });
 
-it("takes a transaction of very many commands while there is no room", async () => {
+it("takes a transaction of very many commands while there is no space", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   await redis.on(leader, () => leader.node?.dataQuota.changeSettings(nobody, { maxBytes: 1 }));
@@ -53,7 +53,7 @@ it("takes a transaction of very many commands while there is no room", async () 
   ).rejects.toThrow(/OOM/);
 });
 
-it("lets a client leave the lines of very many keys", async () => {
+it("lets a client leave the wait queues of very many keys", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
   const place = { databaseIndex: 0, key: utf8("k"), purpose: "list", ticket: 1 };

@@ -1,4 +1,4 @@
-// CLIENT TRACKING ON BCAST: who hears which keys and when, and what many such clients cost.
+// CLIENT TRACKING ON BCAST: who gets which invalidations and when, and what many such clients cost.
 
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { ClientAccess } from "../../../../src/protocols/redis/acl/client-access.ts";
@@ -44,7 +44,7 @@ test("each prefix has a message that names each of its keys once", async () => {
   expect(await some()).toBe("<null> <b2>");
 });
 
-test("changes in a pipeline are told between its replies, or with NOLOOP not at all", async () => {
+test("changes in a pipeline are invalidated between its replies, or with NOLOOP not at all", async () => {
   const own = await connect(`${tracking} PREFIX a PREFIX b`);
   const quiet = await connect(`${tracking} NOLOOP`);
   const pipeline = "SET a 1;GET a;MSET b 2 a 2;GET b;SET a 3";
@@ -53,7 +53,7 @@ test("changes in a pipeline are told between its replies, or with NOLOOP not at 
   expect(await quiet(pipeline)).toBe("OK 1 OK 2 OK");
 });
 
-test("with NOLOOP a client hears of others that write at the same time", async () => {
+test("with NOLOOP a client gets the invalidations of others that write at the same time", async () => {
   const clients = [await connect(`${tracking} NOLOOP`), await connect(`${tracking} NOLOOP`)];
   const first = await Promise.all(clients.map((send, at) => send(`SET k${at} 1`)));
   const all = await Promise.all(clients.map(async (send, at) => `${first[at]} ${await send()}`));

@@ -1,4 +1,4 @@
-// Clients that cache, or wait, rely on it: whatever a command changes, it tells.
+// Clients that cache, or wait, rely on it: every change of a command has an event.
 
 import { expect, it } from "vitest";
 import { fromUtf8, SeededRng } from "../../../../src/base/index.ts";
@@ -17,7 +17,7 @@ function contentOf(world: CommandWorld, key: string): string {
   return JSON.stringify(questions.map((question) => world.run(question)));
 }
 
-it("tells every key that has changed", () => {
+it("has an event for every key that has changed", () => {
   const seed = chosenSeed();
   const rng = new SeededRng(seed);
   let changes = 0;
@@ -49,7 +49,7 @@ it("tells every key that has changed", () => {
   expect(changes).toBeGreaterThan(sequences);
 });
 
-it("tells of a string that BITFIELD has made longer, though no field has changed", () => {
+it("has an event for a string that BITFIELD has made longer, though no field has changed", () => {
   const world = new CommandWorld();
   expect(world.run("BITFIELD k OVERFLOW FAIL SET u8 8 256")).toEqual([null]);
   expect(world.events).toMatchObject([{ event: "setbit" }]);

@@ -52,7 +52,7 @@ it("gives each subscriber its messages in order, however audiences overlap", asy
   );
 });
 
-it("joins thousands of messages once for all who hear the same", () => {
+it("joins thousands of messages once for all subscribers of the same ones", () => {
   const [first, last, onlooker] = [subscriber(2), subscriber(2), subscriber(2)];
   const crowd = [first, ...Array.from({ length: 50 }, () => subscriber(2)), last];
   const audiences = [new Set(crowd), new Set([...crowd, onlooker])] as const;

@@ -1,4 +1,4 @@
-// A client that subscribes on a member that lags hears nothing that was published before.
+// A client that subscribes on a member that lags gets nothing that was published before.
 
 import { expect, it, onTestFinished } from "vitest";
 import { must, noMember } from "../../../../src/base/index.ts";

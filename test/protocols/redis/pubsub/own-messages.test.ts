@@ -1,4 +1,4 @@
-// In RESP3 a client hears what it has caused behind the reply to its command, on any member.
+// In RESP3 a client gets the messages it has caused after the reply to its command, on any member.
 
 import { it } from "vitest";
 import { startTestCluster } from "../../../../src/testing/index.ts";

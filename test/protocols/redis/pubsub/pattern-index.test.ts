@@ -35,7 +35,7 @@ it.each([
   ["*:u#:*", "app:u7:events"],
   ["__keyspace@0__:*:u#:*", "__keyspace@0__:app:u7:cart"],
   ["*[a-z]:u#:*:notifications:*", "app:u7:mail:notifications:new"],
-])("tries few of a thousand patterns like %s", (form, channel) => {
+])("matches few of a thousand patterns like %s", (form, channel) => {
   const index = new PatternIndex();
   for (let at = 0; at < 1_000; at++) {
     index.add(form.replace("#", String(at)));

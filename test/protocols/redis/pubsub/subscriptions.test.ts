@@ -12,7 +12,7 @@ import { ManualLoop } from "../../../support/manual-loop.ts";
 import { memberId } from "../../etcd/fake-node.ts";
 import { noDataOf } from "../../etcd/no-data.ts";
 
-it("looks at no pattern for a write unless it is one for changes of keys", () => {
+it("matches no pattern for a write unless it is one for keyspace events", () => {
   const compared = vi.spyOn(Object.getPrototypeOf(Uint8Array.prototype), "every");
   let tell: (changes: Changes) => void = () => undefined;
   const data = {
@@ -96,7 +96,7 @@ function slowDeliveries() {
   return { loop, subscriptions, heard, publish };
 }
 
-it("delivers what takes long in several turns, and in its order", async () => {
+it("delivers what takes long in several ticks, and in its order", async () => {
   const { loop, subscriptions, heard, publish } = slowDeliveries();
   publish(5);
   expect([heard.length, subscriptions.delivered()]).toEqual([5, undefined]);
@@ -128,9 +128,9 @@ it("lets only so much wait to be delivered, and leaves nothing out", () => {
 
 it("lets a publisher count its receivers only behind what waits to be delivered", async () => {
   const { loop, subscriptions, heard, publish } = slowDeliveries();
-  expect(subscriptions.countInTurn(() => 7)).toBe(7);
+  expect(subscriptions.countInOrder(() => 7)).toBe(7);
   publish(200);
-  const counted = subscriptions.countInTurn(() => heard.length);
+  const counted = subscriptions.countInOrder(() => heard.length);
   while (!loop.isIdle) {
     loop.endTurn();
   }

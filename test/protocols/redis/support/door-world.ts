@@ -1,4 +1,4 @@
-// A Redis door on a port of its own, with its data in memory, and clients that speak raw bytes.
+// A Redis front end on its own port, with its data in memory, and clients that speak raw bytes.
 
 import { connect, type Socket } from "node:net";
 import { expect } from "vitest";
@@ -13,7 +13,7 @@ import {
   clientPortLimits,
   type UnreadLimits,
 } from "../../../../src/net/listener/index.ts";
-import { RedisDoor } from "../../../../src/protocols/redis/index.ts";
+import { RedisFrontEnd } from "../../../../src/protocols/redis/index.ts";
 import { Admission } from "../../../../src/admission/index.ts";
 import { memberId } from "../../etcd/fake-node.ts";
 import { noDataOf } from "../../etcd/no-data.ts";
@@ -160,7 +160,7 @@ export class DoorWorld implements AsyncDisposable {
       port: 0,
       plaintext: true,
       tls: false,
-      only: new RedisDoor(parts),
+      only: new RedisFrontEnd(parts),
     });
     return new DoorWorld(data, clientPort, admission, port);
   }

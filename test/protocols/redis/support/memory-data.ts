@@ -1,5 +1,5 @@
-// The data of a member without a member: one store in memory, and a log that commits in a later
-// turn of the event loop.
+// An executor without a member: one store in memory, and a log that commits in a later
+// tick of the event loop.
 
 import { setImmediate } from "node:timers/promises";
 import type { Caller } from "../../../../src/base/index.ts";

@@ -146,7 +146,7 @@ test.each(["EVAL", "EVAL_RO"])("%s tracks what each script reads, and no more", 
   other.close();
 });
 
-test("a change right behind a script is told by its key", async () => {
+test("a change right behind a script is invalidated by its key", async () => {
   const pushes: Value[] = [];
   const client = await Resp3Client.connect(ports[0] as number, (push) => pushes.push(push));
   await client.send("CLIENT TRACKING ON");

@@ -37,7 +37,7 @@ async function listener(...options: readonly string[]) {
   return { client, send };
 }
 
-test("a client hears once that a key it has read has changed, after replies that are older", async () => {
+test("a client gets one invalidation for a key it has read, after replies that are older", async () => {
   const { client, send } = await listener();
   const other = await Resp3Client.connect(world.port);
   expect(await send("SET a 1", "GET a", "SET a 2", "SET a 3")).toBe(
@@ -116,7 +116,7 @@ test("another connection may listen, and wrong options are refused", async () =>
   client.socket.destroy();
 });
 
-test("a reader hears when the connection that listened is gone", async () => {
+test("a reader is notified when its redirect target is gone", async () => {
   const other = await Resp3Client.connect(world.port);
   const id = Number(await other.send("CLIENT ID"));
   const { client, send } = await listener(`REDIRECT ${id}`);
@@ -129,7 +129,7 @@ test("a reader hears when the connection that listened is gone", async () => {
   other.close();
 });
 
-test("what is remembered is bounded, and what is dropped is told", async () => {
+test("what is remembered is bounded, and what is evicted is invalidated", async () => {
   const { client, send } = await listener();
   await send("MGET a b c d");
   expect(await send("CONFIG SET tracking-table-max-keys 2")).toBe(
@@ -144,7 +144,7 @@ test("what is remembered is bounded, and what is dropped is told", async () => {
 
 const manyKeys = Array.from({ length: 12_000 }, (_, at) => `k${at}`);
 
-test("a client hears that all has changed when too much does during its command", async () => {
+test("all keys of a client are invalidated when too many change during its command", async () => {
   const { client, send } = await listener();
   await send(`MGET ${manyKeys.join(" ")}`);
   const told = await send(`MSET ${manyKeys.join(" 1 ")} 1`);

@@ -41,7 +41,7 @@ const around = [
 ] as const;
 
 /** How far the shape reaches from its center, in degrees. */
-function reachOf({ latitude }: Position, shape: Shape): Position {
+function estimatedCostOf({ latitude }: Position, shape: Shape): Position {
   const [width, height] =
     "radius" in shape ? [shape.radius, shape.radius] : [shape.width / 2, shape.height / 2];
   const reach = toDegrees(angleOf(height));
@@ -92,7 +92,7 @@ function spanOf(value: number, from: number, to: number, max: number, bits: numb
 /** Ranges of scores, [start, end). */
 function cellsOf(center: Position, shape: Shape): (readonly [number, number])[] {
   const { longitude, latitude } = center;
-  const reach = reachOf(center, shape);
+  const reach = estimatedCostOf(center, shape);
   const south = Math.max(-latitudeMax, latitude - reach.latitude);
   const north = Math.min(latitudeMax, latitude + reach.latitude);
   const [west, east] = [longitude - reach.longitude, longitude + reach.longitude];

@@ -1,4 +1,4 @@
-// Sends the smaller commands by which a write is done that is too much work for one log entry.
+// Runs a write that is too much work for one entry of the log as a sequence of smaller commands.
 
 import type { Args } from "../../commands/arguments/arguments.ts";
 import type { Calls, Command } from "../../commands/command.ts";
@@ -19,7 +19,7 @@ export async function runCalls(run: Run, calls: Calls<Reply>): Promise<Reply> {
   return next.value;
 }
 
-/** `chunkMax`: the elements that one entry takes. `store` is as that of `LargeResults`. */
+/** `chunkMax` is the number of elements in one entry. `store` calls `LargeResults.store`. */
 export async function retryInChunks(
   run: Run,
   { name, args, inTransaction }: DataCommand,

@@ -1,6 +1,6 @@
-// ZUNIONSTORE, COPY and their kin, where they are too much work for one entry of the log
-// (docs/decisions/large-commands.md). The member makes the result in a long read, sends it to a
-// draft in parts, and has that replace the target (collections/drafts.ts).
+// ZUNIONSTORE, COPY and the like, when they are too much work for one entry of the log. The member
+// computes the result in a long read, and writes it in parts to a staging key, which then replaces
+// the target.
 
 import { type Caller, system, utf8 } from "../../../../base/index.ts";
 import {
@@ -21,7 +21,7 @@ import type { Read, StateReads } from "../state-reads.ts";
 import { type Run, runCalls } from "./calls.ts";
 import { partsOf } from "./result-rows.ts";
 
-/** Of a command whose target is changed each time. */
+/** For a command whose target keeps changing. */
 const attemptsMax = 4;
 
 const partBytesMax = 512 * 1024;
@@ -41,7 +41,7 @@ export class LargeResults {
   readonly #reads: StateReads;
   readonly #partBytesMax: number;
   #last: Promise<unknown> = Promise.resolve();
-  #draftCount = 0;
+  #stagingCount = 0;
 
   constructor(
     commands: Pick<CommandRunner, "run">,
@@ -56,8 +56,8 @@ export class LargeResults {
   }
 
   /**
-   * Undefined for a command that stores no result. Commands take turns, since each holds its result
-   * in memory. `runWhole` sends it to the log as it is.
+   * Undefined for a command that stores no result. Commands run one at a time, since each holds its
+   * result in memory. `runWhole` proposes the command unchanged.
    */
   store(
     caller: Caller,
@@ -69,7 +69,8 @@ export class LargeResults {
     if (inParts === undefined && result === undefined) {
       return undefined;
     }
-    // Those of a client that gives up and tries again would pile up. One that has begun goes on.
+    // The commands of a client that times out and retries would pile up. One that has begun goes
+    // on.
     const isAbandoned = command.requester?.watchAbandonment();
     const done = this.#last.then(async () => {
       if (isAbandoned?.() === true) {
@@ -99,21 +100,21 @@ export class LargeResults {
     inParts: NonNullable<Command["inParts"]>,
     onExecuted: OnExecuted | undefined,
   ): Promise<Reply> {
-    const draft = this.#newDraftName();
+    const stagingName = this.#newStagingName();
     const run: Run = async (name, args) => {
       const [reply] = await this.#commands.run(caller, [{ ...command, name, args }], onExecuted);
       return reply as Reply;
     };
     try {
-      return await runCalls(run, inParts(command.args, utf8(draft), this.#partBytesMax));
+      return await runCalls(run, inParts(command.args, utf8(stagingName), this.#partBytesMax));
     } finally {
-      // Without effect on one that has taken the place of the key.
-      this.#drop(draft).catch(errorReplyOf);
+      // No effect if it has replaced the target.
+      this.#drop(stagingName).catch(errorReplyOf);
     }
   }
 
-  #newDraftName(): string {
-    return `${this.#memberStart()}.${++this.#draftCount}`;
+  #newStagingName(): string {
+    return `${this.#memberStart()}.${++this.#stagingCount}`;
   }
 
   /** Undefined, with nothing done, if the command has no result now. */
@@ -122,30 +123,30 @@ export class LargeResults {
     command: DataCommand,
     onExecuted: OnExecuted | undefined,
   ): Promise<Reply | undefined> {
-    const name = this.#newDraftName();
-    let hasDraft = false;
+    const name = this.#newStagingName();
+    let hasStagingKey = false;
     try {
       const result = await this.#read(caller, command);
       if (result === undefined) {
         return undefined;
       }
       const { target, targetIndex, version, type, event, copied } = result;
-      const send = async (step: Command, args: readonly Word[], last?: OnExecuted) => {
+      const send = async (chunk: Command, args: readonly Word[], last?: OnExecuted) => {
         const all = [target, targetIndex, version, name, ...args];
-        const [reply] = await this.#commands.run(caller, [stepOf(command, step, all)], last);
+        const [reply] = await this.#commands.run(caller, [commandOf(command, chunk, all)], last);
         if (reply instanceof ErrorReply) {
           throw reply;
         }
       };
       let [partCount, rowCount] = [0, 0];
       for (const part of partsOf(result, this.#partBytesMax)) {
-        hasDraft = true;
+        hasStagingKey = true;
         await send(addToDraftCommand, [partCount++, type, ...part]);
         rowCount += part.length / 2;
       }
       const { deadlineMs = 0, dueMs = 0, counter = 0 } = copied ?? {};
       await send(storeDraftCommand, [partCount, ...event, deadlineMs, dueMs, counter], onExecuted);
-      hasDraft = false;
+      hasStagingKey = false;
       return copied === undefined ? rowCount / (type === "zset" ? 2 : 1) : 1;
     } catch (error) {
       if (error instanceof ErrorReply) {
@@ -153,7 +154,7 @@ export class LargeResults {
       }
       throw error;
     } finally {
-      if (hasDraft) {
+      if (hasStagingKey) {
         // It expires if this fails.
         this.#drop(name).catch(errorReplyOf);
       }
@@ -196,7 +197,7 @@ export class LargeResults {
 
 type Word = Uint8Array | string | number;
 
-function stepOf(command: DataCommand, { name }: Command, words: readonly Word[]): DataCommand {
+function commandOf(command: DataCommand, { name }: Command, words: readonly Word[]): DataCommand {
   const args = words.map((word) => (word instanceof Uint8Array ? word : utf8(String(word))));
   return { ...command, name, args };
 }

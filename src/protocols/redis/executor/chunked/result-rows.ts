@@ -1,7 +1,7 @@
-// The rows of the collection that a large result becomes, in the parts that go to the log.
+// Converts a large result into the rows of a collection, in parts that fit an entry of the log.
 //
-// They come about in the order of their keys. In any other order each row of a collection that
-// exceeds the memory budget would load a page of the index, and change it.
+// The rows come roughly in key order. In any other order each row of a collection that exceeds the
+// memory budget would load and dirty a page of the index.
 
 import { emptyBytes } from "../../../../base/index.ts";
 import {
@@ -21,7 +21,7 @@ const partRowsMax = 4_000;
 /** What a row takes in the log beside its bytes, at most. */
 const rowOverheadBytes = 12;
 
-/** Each has the keys and values of rows in turn, and more than `bytesMax` only for a single row. */
+/** A part has the keys and values of rows, interleaved. Only a single row may exceed `bytesMax`. */
 export function* partsOf(result: StoredResult, bytesMax: number): Iterable<Uint8Array[]> {
   let part: Uint8Array[] = [];
   let partBytes = 0;

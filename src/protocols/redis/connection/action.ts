@@ -1,4 +1,4 @@
-// What a connection does for a request that does not go to the executor as a data command.
+// Actions: what a connection does for a request that does not go to the executor in a batch.
 
 import { calledCommand, type CommandSpec, type Trait } from "../commands/spec.ts";
 import type { Answer } from "../resp/answer.ts";
@@ -6,13 +6,13 @@ import { ErrorReply } from "../resp/reply.ts";
 import type { CommandRecorder, SentCommand } from "../session/command-recorder.ts";
 import type { Session } from "../session/session.ts";
 
-/** What is to be done for a request that is no command on data. */
-export class Turn {
+/** A command on the connection or the member, unless a subclass says otherwise. */
+export class Action {
   /** Undefined for a command that does not exist. */
   readonly spec: CommandSpec | undefined;
   readonly name: string | undefined;
   readonly execute: () => Answer | Promise<Answer>;
-  /** For what is recorded of it. */
+  /** For statistics and SLOWLOG. */
   readonly sent: Omit<SentCommand, "name">;
 
   constructor(
@@ -34,27 +34,27 @@ export class Turn {
 }
 
 /** The command is not executed. */
-export class Refusal extends Turn {}
+export class Refusal extends Action {}
 
 /** It is beyond the limit on the rate. */
 export class RateRefusal extends Refusal {}
 
 /** The command waits for EXEC. */
-export class Queuing extends Turn {}
+export class Queuing extends Action {}
 
-/** The command may wait for other clients. */
-export class Waiting extends Turn {}
+/** The command may block. */
+export class Blocking extends Action {}
 
-export function recordTurn(
+export function recordAction(
   recorder: CommandRecorder,
   session: Session,
-  turn: Turn,
+  action: Action,
   answer: Answer,
   elapsedMs: number,
 ): void {
-  const { name, sent } = turn;
-  const isQueued = turn instanceof Queuing;
-  if (turn instanceof Refusal || (isQueued && answer instanceof ErrorReply)) {
+  const { name, sent } = action;
+  const isQueued = action instanceof Queuing;
+  if (action instanceof Refusal || (isQueued && answer instanceof ErrorReply)) {
     recorder.refused(session, name, answer);
   } else if (name !== undefined && !isQueued) {
     const { args, typedName } = sent;

@@ -1,10 +1,10 @@
-// Commands and events that bring elements somebody may wait for.
+// Which commands and keyspace events may make a key ready for a blocked client.
 
 import type { Command } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
 import type { DataCommand } from "../executor/contract.ts";
 
-export interface Supply {
+export interface ReadyKey {
   readonly databaseIndex: number;
   readonly key: Uint8Array;
   readonly type: "list" | "stream" | "zset";
@@ -12,8 +12,8 @@ export interface Supply {
   readonly count: number;
 }
 
-/** Undefined for a command that brings nothing, or seldom. */
-export function supplyOf({ databaseIndex, name, args }: DataCommand): Supply | undefined {
+/** Undefined for a command that never or seldom adds elements. */
+export function readyKeyOf({ databaseIndex, name, args }: DataCommand): ReadyKey | undefined {
   const command = loggedCommands.get(name) as Command;
   const { supplies, group } = command;
   if (supplies === undefined) {
@@ -28,16 +28,16 @@ export function supplyOf({ databaseIndex, name, args }: DataCommand): Supply | u
   };
 }
 
-/** Events that take a key away, which only readers of a consumer group must hear of. */
-export const departures: ReadonlySet<string> = new Set([
+/** Events that remove a key, which concern only blocked readers of a consumer group. */
+export const keyRemovalEvents: ReadonlySet<string> = new Set([
   "del",
   "expired",
   "move_from",
   "rename_from",
 ]);
 
-/** Events that bring nothing that anybody could wait for. */
-export const vain: ReadonlySet<string> = new Set([
+/** Events that add nothing that a client could wait for. */
+export const irrelevantEvents: ReadonlySet<string> = new Set([
   "expire",
   "hexpired",
   "lpop",

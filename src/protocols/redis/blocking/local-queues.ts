@@ -1,5 +1,4 @@
-// The clients of this member that wait, by key. For each key there is a line for every purpose; the
-// line goes on over other members (blocking/waiting-lines.ts).
+// This member's part of the wait queues: its blocked clients, by key and by purpose.
 
 import { PassingMap, PassingSet } from "../../../base/index.ts";
 import { NameMap } from "../name-map.ts";
@@ -7,33 +6,33 @@ import { latin1 } from "../commands/arguments/arguments.ts";
 import type { Wait } from "../commands/command.ts";
 import { type Line, type LineState, purposeOf } from "../commands/blocking/waiting-lines.ts";
 
-interface Waiting {
+interface QueuedWaiter {
   readonly wait: Wait;
   readonly ticket: number;
   readonly isBlocked: boolean;
-  readonly isTrying: boolean;
+  readonly isAttempting: boolean;
 }
 
-export class LocalLine<Waiter extends Waiting> {
+export class LocalQueue<Waiter extends QueuedWaiter> {
   /** Of its database and key. */
   readonly name: string;
   readonly databaseIndex: number;
   readonly key: Uint8Array;
-  /** Undefined for the line of a single client that shares with nobody. */
+  /** Undefined for the private queue of an XREAD without a group. */
   readonly purpose: string | undefined;
   readonly waiters = new PassingSet<Waiter>();
-  /** So many clients may find something in the key if they try. */
-  turns = 0;
-  /** Elements in the key, when the log last told of the line. */
+  /** This many clients may find an element if they make an attempt. */
+  readyCount = 0;
+  /** The elements in the key at the last change of the replicated queue. */
   available = 0;
-  /** Whose turn it is, of the clients of all members; undefined while that is not known. */
+  /** The first client of all members; undefined while that is unknown. */
   first: LineState["first"];
   nextTicket: LineState["nextTicket"];
-  /** The first client is another member's, and it is watched whether it takes what is there. */
+  /** The first client is another member's, and its grace period is running. */
   isWatched = false;
   /**
-   * Those that claim pending entries, by the idle time that they ask for. Each try is a write,
-   * so only the first of each set tries. The next one does when the first has left.
+   * The clients that claim pending entries, by the idle time that they ask for. Each attempt is a
+   * write, so only the first of each set makes one.
    */
   #claimers: Map<number | undefined, Set<Waiter>> | undefined;
 
@@ -72,14 +71,14 @@ export class LocalLine<Waiter extends Waiting> {
     return this.#claimers?.get(wait.idleMsMin)?.values().next().value;
   }
 
-  /** The one that came first to this member. */
-  get foremost(): Waiter | undefined {
-    const [foremost] = this.waiters;
-    return foremost;
+  /** The first client of this member. */
+  get head(): Waiter | undefined {
+    const [head] = this.waiters;
+    return head;
   }
 
   /** The first `count` that came, or fewer if they take all that is available. */
-  foremostOf(count: number): readonly Waiter[] {
+  firstWaiters(count: number): readonly Waiter[] {
     const some: Waiter[] = [];
     let left = this.available;
     for (const waiter of this.waiters) {
@@ -93,19 +92,19 @@ export class LocalLine<Waiter extends Waiting> {
   }
 
   /**
-   * The first that have no try under way, enough to take so many elements. None behind a client of
-   * another member, whose element it would get.
+   * The first clients without a pending attempt, enough to take this many elements. None behind a
+   * client of another member, whose element it would get.
    */
-  restingFor(elementCount: number): readonly Waiter[] {
+  idleWaitersFor(elementCount: number): readonly Waiter[] {
     const some: Waiter[] = [];
     const { nextTicket = Number.POSITIVE_INFINITY } = this;
     let left = elementCount;
     for (const waiter of this.waiters) {
-      // Behind one in its first try there are only others like it, as a rule.
+      // A client in its first attempt is usually followed only by others like it.
       if (left <= 0 || !waiter.isBlocked || waiter.ticket > nextTicket) {
         break;
       }
-      if (!waiter.isTrying) {
+      if (!waiter.isAttempting) {
         some.push(waiter);
         left -= waiter.wait.wanted ?? 1;
       }
@@ -118,55 +117,55 @@ function nameOf(databaseIndex: number, key: Uint8Array): string {
   return `${databaseIndex} ${latin1(key)}`;
 }
 
-export class Lines<Waiter extends Waiting> {
+export class LocalQueues<Waiter extends QueuedWaiter> {
   /** By database and key, then by purpose, or by the client that shares with nobody. */
-  readonly #lines = new NameMap<PassingMap<string | Waiter, LocalLine<Waiter>>>();
+  readonly #queues = new NameMap<PassingMap<string | Waiter, LocalQueue<Waiter>>>();
 
   get keyCount(): number {
-    return this.#lines.size;
+    return this.#queues.size;
   }
 
-  join(waiter: Waiter, databaseIndex: number, key: Uint8Array): LocalLine<Waiter> {
+  join(waiter: Waiter, databaseIndex: number, key: Uint8Array): LocalQueue<Waiter> {
     const name = nameOf(databaseIndex, key);
-    const ofKey = this.#lines.get(name) ?? new PassingMap<string | Waiter, LocalLine<Waiter>>();
-    this.#lines.set(name, ofKey);
+    const ofKey = this.#queues.get(name) ?? new PassingMap<string | Waiter, LocalQueue<Waiter>>();
+    this.#queues.set(name, ofKey);
     const purpose = purposeOf(waiter.wait);
-    const line =
-      ofKey.get(purpose ?? waiter) ?? new LocalLine<Waiter>(name, databaseIndex, key, purpose);
-    ofKey.set(purpose ?? waiter, line);
-    line.add(waiter);
-    return line;
+    const queue =
+      ofKey.get(purpose ?? waiter) ?? new LocalQueue<Waiter>(name, databaseIndex, key, purpose);
+    ofKey.set(purpose ?? waiter, queue);
+    queue.add(waiter);
+    return queue;
   }
 
-  leave(waiter: Waiter, line: LocalLine<Waiter>): void {
-    line.delete(waiter);
-    this.tidy(line, waiter);
+  leave(waiter: Waiter, queue: LocalQueue<Waiter>): void {
+    queue.delete(waiter);
+    this.prune(queue, waiter);
   }
 
-  /** Forgets a line that is of no use any more. `last` is the client that was in it. */
-  tidy({ name, purpose, waiters, isWatched }: LocalLine<Waiter>, last?: Waiter): void {
-    const ofKey = this.#lines.get(name);
+  /** Deletes a queue that is no longer used. `last` is the client that was in it. */
+  prune({ name, purpose, waiters, isWatched }: LocalQueue<Waiter>, last?: Waiter): void {
+    const ofKey = this.#queues.get(name);
     const own = purpose ?? last;
     if (waiters.size > 0 || isWatched || ofKey === undefined || own === undefined) {
       return;
     }
     ofKey.delete(own);
     if (ofKey.size === 0) {
-      this.#lines.delete(name);
+      this.#queues.delete(name);
     }
   }
 
-  find({ databaseIndex, key, purpose }: Line): LocalLine<Waiter> | undefined {
-    return this.#lines.get(nameOf(databaseIndex, key))?.get(purpose);
+  find({ databaseIndex, key, purpose }: Line): LocalQueue<Waiter> | undefined {
+    return this.#queues.get(nameOf(databaseIndex, key))?.get(purpose);
   }
 
   /** Of one key. */
-  of(databaseIndex: number, key: Uint8Array): Iterable<LocalLine<Waiter>> {
-    return this.#lines.get(nameOf(databaseIndex, key))?.values() ?? [];
+  of(databaseIndex: number, key: Uint8Array): Iterable<LocalQueue<Waiter>> {
+    return this.#queues.get(nameOf(databaseIndex, key))?.values() ?? [];
   }
 
-  *all(): Iterable<LocalLine<Waiter>> {
-    for (const ofKey of this.#lines.values()) {
+  *all(): Iterable<LocalQueue<Waiter>> {
+    for (const ofKey of this.#queues.values()) {
       yield* ofKey.values();
     }
   }
