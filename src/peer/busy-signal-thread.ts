@@ -13,7 +13,7 @@ export interface ThreadSettings {
 }
 
 /** Replaces the connection to a member. */
-export interface ThreadOrder {
+export interface ThreadCommand {
   readonly to: MemberId;
   /** Undefined to have none. */
   readonly connection?: {
@@ -38,7 +38,7 @@ export function runBusySignalThread(): void {
   const { ticks, tickMs, missedTicksMax } = workerData as ThreadSettings;
   const sockets = new Map<MemberId, Socket>();
 
-  parentPort?.on("message", ({ to, connection }: ThreadOrder) => {
+  parentPort?.on("message", ({ to, connection }: ThreadCommand) => {
     sockets.get(to)?.destroy();
     sockets.delete(to);
     if (connection !== undefined) {

@@ -10,7 +10,7 @@ import { idToHex, type MemberId } from "../base/index.ts";
 import {
   type Closing,
   runBusySignalThread,
-  type ThreadOrder,
+  type ThreadCommand,
   type ThreadSettings,
 } from "./busy-signal-thread.ts";
 import { encodeHello } from "./framing.ts";
@@ -89,7 +89,7 @@ export class BusySignals {
     await this.#thread?.terminate();
   }
 
-  #order(order: ThreadOrder, tickMs: number): void {
+  #order(order: ThreadCommand, tickMs: number): void {
     if (!this.#hasFailed) {
       try {
         this.#thread ??= this.#start(tickMs);

@@ -53,7 +53,9 @@ export type RefusalReason =
   | "unverified";
 
 /** Validates a peer's introduction; resolves with a reason if its link is to be refused. */
-export type IntroductionJudge = (introduction: Uint8Array) => Promise<RefusalReason | undefined>;
+export type IntroductionValidator = (
+  introduction: Uint8Array,
+) => Promise<RefusalReason | undefined>;
 
 export interface PeerHandlers {
   /** This member's introduction, which is sent first on each link for messages. */
@@ -62,7 +64,7 @@ export interface PeerHandlers {
    * Called when a link for messages opens, before `from` introduces itself. Its further frames are
    * delivered once the validator has accepted the introduction.
    */
-  expectIntroduction(from: MemberId): IntroductionJudge;
+  expectIntroduction(from: MemberId): IntroductionValidator;
   /** `id` does not know introductions: it runs release 0.1. */
   onUnsupportedPeer(id: MemberId): void;
   onFrame(from: MemberId, frame: IncomingFrame): void;
@@ -135,8 +137,8 @@ export interface PeerNetwork {
    */
   tick(listeners: readonly MemberId[], tickMs: number): void;
   /**
-   * Calls a peer; `kind` is 0 to 254. Rejects with PeerError: unreachable, timed out, or failed on the other
-   * side. Not retried.
+   * Calls a peer; `kind` is 0 to 254. Rejects with PeerError: unreachable, timed out, or failed on
+   * the other side. Not retried.
    */
   request(to: MemberId, kind: number, body: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   /**

@@ -82,7 +82,7 @@ export async function dial(
 export async function welcome(
   socket: Socket,
   clock: Clock,
-  judge: (hello: Hello) => RefusalReason | undefined | Promise<RefusalReason | undefined>,
+  validate: (hello: Hello) => RefusalReason | undefined | Promise<RefusalReason | undefined>,
   onRefused: (reason: RefusalReason, hello: Hello | undefined) => void,
 ): Promise<(OpenSocket & { readonly hello: Hello }) | undefined> {
   const received = new ByteQueue();
@@ -97,7 +97,7 @@ export async function welcome(
         received.take(keyBytes) ?? (await readExactly(socket.resume(), received, keyBytes, clock));
       hello = { ...hello, key };
     }
-    refusal = await judge(hello);
+    refusal = await validate(hello);
   } catch (error) {
     if (!(error instanceof DecodeError)) {
       socket.destroy();

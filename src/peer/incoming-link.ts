@@ -3,7 +3,7 @@
 import type { Socket } from "node:net";
 import { DecodeError, idToHex, readU32, utf8, writeU32 } from "../base/index.ts";
 import type { MemberId, Timer } from "../base/index.ts";
-import type { IntroductionJudge, OutgoingFrame, RefusalReason } from "./contract.ts";
+import type { IntroductionValidator, OutgoingFrame, RefusalReason } from "./contract.ts";
 import { FrameSocket } from "./frame-socket.ts";
 import {
   encodeVerdict,
@@ -16,7 +16,7 @@ import {
 } from "./framing.ts";
 import type { OpenSocket } from "./handshake.ts";
 import type { LinkContext } from "./link-context.ts";
-import { Silence } from "./silence.ts";
+import { LivenessTimer } from "./liveness-timer.ts";
 
 /** The peer pings each second; one that is silent for this long is gone. */
 const silenceMsMax = 10_000;
@@ -31,10 +31,10 @@ export class IncomingLink {
   readonly #context: LinkContext;
   readonly #from: MemberId;
   readonly #frames: FrameSocket;
-  readonly #judge: IntroductionJudge;
+  readonly #validate: IntroductionValidator;
   #callsUnderWay = 0;
   #isIntroduced = false;
-  readonly #silence = new Silence(silenceMsMax, silenceCheckMs);
+  readonly #liveness = new LivenessTimer(silenceMsMax, silenceCheckMs);
   #unaskedPongAtMs = Number.NEGATIVE_INFINITY;
   #silenceTimer: Timer | undefined;
   #busySignals: Socket | undefined;
@@ -42,12 +42,12 @@ export class IncomingLink {
   constructor(from: MemberId, open: OpenSocket, context: LinkContext, onClosed: () => void) {
     this.#context = context;
     this.#from = from;
-    this.#judge = context.handlers.expectIntroduction(from);
+    this.#validate = context.handlers.expectIntroduction(from);
     this.#frames = new FrameSocket(open.socket, open.received, {
       onFrame: (kind, body) => this.#onFrame(kind, body),
       onPartOfFrame: () => this.#onPartOfFrame(),
       onReceived: (bytes) => {
-        this.#silence.heard();
+        this.#liveness.heard();
         context.metrics.received(from, bytes);
         context.heardFrom(from);
       },
@@ -85,7 +85,7 @@ export class IncomingLink {
     socket.on("error", () => socket.destroy());
     socket.on("data", () => {
       if (this.#isIntroduced) {
-        this.#silence.heard();
+        this.#liveness.heard();
         onBusy();
       }
     });
@@ -98,7 +98,7 @@ export class IncomingLink {
 
   #watchSilence(): void {
     this.#silenceTimer = this.#context.clock.after(silenceCheckMs, () => {
-      if (this.#silence.look()) {
+      if (this.#liveness.hasExpired()) {
         this.#frames.destroy(new Error(`nothing heard for ${silenceMsMax} ms`));
       } else {
         this.#watchSilence();
@@ -174,7 +174,7 @@ export class IncomingLink {
     if (!this.#isIntroduced) {
       this.#frames.hold();
     }
-    this.#judge(introduction).then(
+    this.#validate(introduction).then(
       (refusal) => {
         const own = refusal === undefined ? [handlers.introduction()] : [];
         this.#answer(frameKinds.response, id, [encodeVerdict(refusal), ...own]);

@@ -12,7 +12,7 @@ import { StallWatch, stallMsMax } from "./stall-watch.ts";
 /** Chunks that wait for the reader before the socket is paused. */
 const waitingChunksMax = 4;
 /** The interval of keep-alives to the sender, which go on while the disk is slow. */
-const signOfLifeMs = 5_000;
+const keepAliveMs = 5_000;
 
 export class IncomingTransfer implements AsyncIterable<Uint8Array> {
   readonly #context: LinkContext;
@@ -173,7 +173,7 @@ export class IncomingTransfer implements AsyncIterable<Uint8Array> {
   }
 
   #signOfLife(): void {
-    this.#lifeTimer = this.#context.clock.after(signOfLifeMs, () => {
+    this.#lifeTimer = this.#context.clock.after(keepAliveMs, () => {
       this.#frames.send(frameHead(frameKinds.pong), [], false);
       this.#signOfLife();
     });

@@ -5,7 +5,7 @@
 // renewals at the leader, share this connection. A state transfer has a connection of its own.
 // contract.ts is the interface for the node, and tcp-network.ts puts the parts together:
 //
-//   outgoing-link.ts      what we send: dialing, pauses, pings, calls
+//   outgoing-link.ts      what we send: dialing, backoff, pings, calls
 //   incoming-link.ts      what one peer sends us
 //   outgoing-transfer.ts  sends a state               incoming-transfer.ts  receives one
 //   handshake.ts          who may connect             frame-socket.ts       writes and limits

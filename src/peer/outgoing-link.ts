@@ -5,7 +5,12 @@
 import { DecodeError, idToHex, readU32, writeU32 } from "../base/index.ts";
 import type { MemberId, Timer } from "../base/index.ts";
 import type { AcceptedLink } from "./busy-signals.ts";
-import type { IntroductionJudge, OutgoingFrame, PeerAddress, PeerLinkStatus } from "./contract.ts";
+import type {
+  IntroductionValidator,
+  OutgoingFrame,
+  PeerAddress,
+  PeerLinkStatus,
+} from "./contract.ts";
 import { FrameSocket } from "./frame-socket.ts";
 import {
   decodeVerdict,
@@ -23,10 +28,10 @@ import { dialMember } from "./link-context.ts";
 import type { LinkContext } from "./link-context.ts";
 import { PeerError } from "./peer-error.ts";
 import { PendingCalls } from "./pending-calls.ts";
-import { Silence } from "./silence.ts";
+import { LivenessTimer } from "./liveness-timer.ts";
 
-const pauseMsMin = 20;
-const pauseMsMax = 1000;
+const backoffMsMin = 20;
+const backoffMsMax = 1000;
 const pingIntervalMs = 1000;
 /** A link on which nothing came back for this long is dead. */
 const silenceMsMax = 4000;
@@ -44,7 +49,7 @@ type LinkState =
   | {
       readonly kind: "connected";
       readonly frames: FrameSocket;
-      readonly judge: IntroductionJudge;
+      readonly validate: IntroductionValidator;
       /** The peer has introduced itself, and was accepted. */
       isIntroduced: boolean;
       readonly route: AcceptedLink["route"];
@@ -58,16 +63,16 @@ export class OutgoingLink {
   #urls: readonly string[];
   #nextUrl = 0;
   #state: LinkState;
-  #pauseMs = pauseMsMin;
+  #backoffMs = backoffMsMin;
   #lostScheduled = false;
   readonly #calls: PendingCalls;
   #pingTimer: Timer | undefined;
   #pingSentAtMs: number | undefined;
   #pingNumber = 0;
-  readonly #silence = new Silence(silenceMsMax, pingIntervalMs);
+  readonly #liveness = new LivenessTimer(silenceMsMax, pingIntervalMs);
   #roundTripMs: number | undefined;
   /** The failure logged last, so that a peer that stays down does not fill the log. */
-  #toldFailure = "";
+  #loggedFailure = "";
 
   constructor(peer: PeerAddress, context: LinkContext) {
     this.#context = context;
@@ -99,7 +104,7 @@ export class OutgoingLink {
 
   /** The peer cannot answer pings for now. */
   onBusy(): void {
-    this.#silence.heard();
+    this.#liveness.heard();
   }
 
   request(kind: number, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
@@ -124,7 +129,7 @@ export class OutgoingLink {
   retryNow(): void {
     if (this.#state.kind === "pausing") {
       this.#state.timer.cancel();
-      this.#pauseMs = pauseMsMin;
+      this.#backoffMs = backoffMsMin;
       this.#state = this.#dial();
     }
   }
@@ -218,7 +223,7 @@ export class OutgoingLink {
     const frames = new FrameSocket(open.socket, open.received, {
       onFrame: (kind, body) => this.#onFrame(kind, body),
       onReceived: (bytes) => {
-        this.#silence.heard();
+        this.#liveness.heard();
         metrics.received(this.#to, bytes);
         this.#context.heardFrom(this.#to);
       },
@@ -232,14 +237,14 @@ export class OutgoingLink {
         }
       },
     });
-    const judge = this.#context.handlers.expectIntroduction(this.#to);
+    const validate = this.#context.handlers.expectIntroduction(this.#to);
     const { remoteAddress } = open.socket;
     const route: AcceptedLink["route"] = () =>
       remoteAddress === undefined ? undefined : transport.routeTo?.(url, remoteAddress);
-    this.#state = { kind: "connected", frames, judge, isIntroduced: false, route };
-    this.#pauseMs = pauseMsMin;
-    this.#toldFailure = "";
-    this.#silence.heard();
+    this.#state = { kind: "connected", frames, validate, isIntroduced: false, route };
+    this.#backoffMs = backoffMsMin;
+    this.#loggedFailure = "";
+    this.#liveness.heard();
     this.#pingSentAtMs = undefined;
     metrics.connected(this.#to, true);
     logger.info({ peer: idToHex(this.#to) }, "link to peer established");
@@ -254,16 +259,16 @@ export class OutgoingLink {
   #failed(error: unknown, framesLost: number): void {
     const { clock, rng, handlers, logger, metrics } = this.#context;
     const text = error instanceof Error ? error.message : String(error);
-    if (text !== this.#toldFailure) {
-      this.#toldFailure = text;
+    if (text !== this.#loggedFailure) {
+      this.#loggedFailure = text;
       logger.warn({ peer: idToHex(this.#to), reason: text }, "no link to peer");
     }
     if (error instanceof DecodeError) {
       metrics.receiveFailed(this.#to);
     }
-    // Half of the pause is by chance, so that members do not call each other in step.
-    const delayMs = this.#pauseMs / 2 + (this.#pauseMs / 2) * (rng.below(1024) / 1024);
-    this.#pauseMs = Math.min(pauseMsMax, this.#pauseMs * 2);
+    // Half of the backoff is jitter, so that members do not dial each other in lockstep.
+    const delayMs = this.#backoffMs / 2 + (this.#backoffMs / 2) * (rng.below(1024) / 1024);
+    this.#backoffMs = Math.min(backoffMsMax, this.#backoffMs * 2);
     const timer = clock.after(delayMs, () => {
       this.#state = this.#dial();
     });
@@ -271,7 +276,7 @@ export class OutgoingLink {
     this.#calls.failAll(unreachable(this.#to, error));
     this.#lost(framesLost);
     if (error instanceof RefusedError) {
-      this.#pauseMs = pauseMsMax;
+      this.#backoffMs = backoffMsMax;
       handlers.onRefused(this.#to, error.refusal);
     }
   }
@@ -312,24 +317,24 @@ export class OutgoingLink {
     const { frames } = state;
     if (answer === undefined) {
       this.#context.handlers.onUnsupportedPeer(this.#to);
-      this.#pauseMs = pauseMsMax;
+      this.#backoffMs = backoffMsMax;
       frames.destroy(new PeerError("unreachable", "the peer runs Quorate 0.1.0"));
       return;
     }
     const refusal = decodeVerdict(answer);
     if (refusal !== undefined) {
-      this.#pauseMs = pauseMsMax;
+      this.#backoffMs = backoffMsMax;
       frames.destroy(new RefusedError(`member ${idToHex(this.#to)}`, refusal));
       return;
     }
     frames.hold();
-    state.judge(answer.subarray(1)).then(
+    state.validate(answer.subarray(1)).then(
       (reason) => {
         if (reason === undefined) {
           state.isIntroduced = true;
           frames.release();
         } else {
-          this.#pauseMs = pauseMsMax;
+          this.#backoffMs = backoffMsMax;
           frames.destroy(new PeerError("unreachable", `the peer is refused here: ${reason}`));
         }
       },
@@ -340,7 +345,7 @@ export class OutgoingLink {
   #ping(frames: FrameSocket): void {
     const { clock } = this.#context;
     const nowMs = clock.monotonicMs();
-    if (this.#silence.look()) {
+    if (this.#liveness.hasExpired()) {
       frames.destroy(new Error(`nothing heard for ${silenceMsMax} ms`));
       return;
     }

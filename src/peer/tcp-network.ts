@@ -32,7 +32,7 @@ import { tcpTransport } from "./transport.ts";
 import type { PeerListener, PeerTransport } from "./transport.ts";
 
 /** Sockets in their handshake; further ones are closed. */
-const strangersMax = 128;
+const handshakesMax = 128;
 /** All sockets of the peer port, with those that speak HTTP or nothing yet. */
 const socketsMax = 1024;
 /** A socket that sends nothing for this long is closed. */
@@ -70,7 +70,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   readonly #transfers = new Map<MemberId, IncomingTransfer>();
   /** Every socket that called, until it is closed. */
   readonly #sockets = new Set<Socket>();
-  #strangers = 0;
+  #handshakeCount = 0;
   readonly #dialback = new Dialback();
   /** Accepted while no authentication was required. */
   readonly #unverified = new WeakSet<Socket>();
@@ -279,14 +279,14 @@ export class TcpPeerNetwork implements PeerNetwork {
   }
 
   #shakeHands(socket: Socket, context: LinkContext): void {
-    if (this.#strangers >= strangersMax) {
+    if (this.#handshakeCount >= handshakesMax) {
       socket.destroy();
       return;
     }
-    this.#strangers++;
+    this.#handshakeCount++;
     const { clock } = context;
-    const judge = async (hello: Hello): Promise<RefusalReason | undefined> =>
-      this.#judge(hello, context) ??
+    const validate = async (hello: Hello): Promise<RefusalReason | undefined> =>
+      this.#validate(hello, context) ??
       ((await this.#isVerified(hello, socket, context)) ? undefined : "unverified");
     const onRefused = (reason: RefusalReason, hello: Hello | undefined): void => {
       if (reason === "unverified" && hello?.key === undefined) {
@@ -301,22 +301,22 @@ export class TcpPeerNetwork implements PeerNetwork {
           : {};
       context.logger.warn({ from, reason, ...details }, "refused a link");
     };
-    welcome(socket, clock, judge, onRefused).then(
+    welcome(socket, clock, validate, onRefused).then(
       (open) => {
-        this.#strangers--;
+        this.#handshakeCount--;
         if (open !== undefined) {
           this.#welcomed(open, context);
         }
       },
       (error: unknown) => {
-        this.#strangers--;
+        this.#handshakeCount--;
         socket.destroy();
         context.logger.error({ err: error }, "a link could not be taken");
       },
     );
   }
 
-  #judge(hello: Hello, context: LinkContext): RefusalReason | undefined {
+  #validate(hello: Hello, context: LinkContext): RefusalReason | undefined {
     if (hello.version !== protocolVersion) {
       return "protocolVersion";
     }

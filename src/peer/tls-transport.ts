@@ -71,7 +71,7 @@ class TlsListener {
     this.#handshakes = new TlsAcceptor({
       defaults: { handshakeTimeout: handshakeMsMax },
       serverOptions: () => tls.serverOptions(),
-      onSecured: (socket) => this.#judge(socket),
+      onSecured: (socket) => this.#validate(socket),
       onFailed: (from, reason) => tls.onRefused(from, reason),
     });
     this.#server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
@@ -105,7 +105,7 @@ class TlsListener {
     this.#handshakes.accept(socket);
   }
 
-  #judge(socket: TLSSocket): void {
+  #validate(socket: TLSSocket): void {
     const from = remoteAddressOf(socket);
     const refuse = (reason: string): void => {
       this.#tls.onRefused(from, reason);

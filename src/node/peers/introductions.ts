@@ -26,7 +26,7 @@
 import { idToHex } from "../../base/index.ts";
 import type { Logger, LogIndex, MemberId } from "../../base/index.ts";
 import { isPublished, type Membership } from "../../state/membership/index.ts";
-import type { IntroductionJudge, RefusalReason } from "../../peer/contract.ts";
+import type { IntroductionValidator, RefusalReason } from "../../peer/contract.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import type { Incarnations, PeerIncarnation } from "../../storage/index.ts";
 import { Introduction } from "../../wire/index.ts";
@@ -127,7 +127,7 @@ export class Introductions {
    * says is remembered durably, or with the reason why `from` is refused. It rejects with
    * DecodeError.
    */
-  expect(from: MemberId): IntroductionJudge {
+  expect(from: MemberId): IntroductionValidator {
     const member = this.#node.membership().member(from);
     // Looked up now: a new member's name may arrive here, through the log, before what the member
     // said while its own log was still empty.

@@ -10,7 +10,7 @@ import type { DecodeError, Logger, MemberId } from "../../base/index.ts";
 import type { Message } from "../../raft/index.ts";
 import type {
   IncomingFrame,
-  IntroductionJudge,
+  IntroductionValidator,
   PeerHandlers,
   PeerNetwork,
   RefusalReason,
@@ -112,7 +112,7 @@ export class PeerExchange implements PeerHandlers {
     return this.#introductions.own();
   }
 
-  expectIntroduction(from: MemberId): IntroductionJudge {
+  expectIntroduction(from: MemberId): IntroductionValidator {
     return this.#introductions.expect(from);
   }
 

@@ -26,7 +26,7 @@ import {
   headNameAt,
   nameOfHead,
 } from "./records.ts";
-import type { Cas, StringMarks } from "./strings/string-marks.ts";
+import type { Cas, StringMetadata } from "./strings/string-metadata.ts";
 
 /** A key holds another type than what was asked for. */
 export class WrongTypeError extends Error {
@@ -177,8 +177,8 @@ export class Database {
   }
 
   /** 0 for a string that is one record. */
-  storedPieceCount(key: Uint8Array): number {
-    return this.#stringEntry(key)?.pieceCount ?? 0;
+  storedChunkCount(key: Uint8Array): number {
+    return this.#stringEntry(key)?.chunkCount ?? 0;
   }
 
   /** What a string has from `start` up to `end`. Throws WrongTypeError. */
@@ -266,13 +266,13 @@ export class Database {
   }
 
   /** Of a string that exists. */
-  marksOf(key: Uint8Array): StringMarks {
-    return this.#entry(key).marks;
+  metadataOf(key: Uint8Array): StringMetadata {
+    return this.#entry(key).metadata;
   }
 
   /** `setString` removes it. */
-  setMarks(key: Uint8Array, marks: StringMarks): void {
-    this.#entry(key).marks = marks;
+  setMetadata(key: Uint8Array, metadata: StringMetadata): void {
+    this.#entry(key).metadata = metadata;
   }
 
   /** Returns whether there was such a key. Costs the same for a collection of any size. */
@@ -335,7 +335,7 @@ export class Database {
     }
     if (type === undefined || type === "string") {
       target.setString(to, entry.text ?? emptyBytes, deadlineMs);
-      target.setMarks(to, entry.marks);
+      target.setMetadata(to, entry.metadata);
       return;
     }
     const source = entry.collection(type);
@@ -372,8 +372,10 @@ export class Database {
    * whatever was done to its deadline since. 0 if that was in this transaction.
    */
   casOf(key: Uint8Array): Cas {
-    const { marks, isChanged, head } = this.#entry(key);
-    return marks.cas !== 0 || isChanged ? marks.cas : (this.#reader.meta(head)?.modRevision ?? 0);
+    const { metadata, isChanged, head } = this.#entry(key);
+    return metadata.cas !== 0 || isChanged
+      ? metadata.cas
+      : (this.#reader.meta(head)?.modRevision ?? 0);
   }
 
   /** Expired keys count until they are removed. */

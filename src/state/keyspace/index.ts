@@ -37,9 +37,9 @@ export {
   scriptDatabase,
   transientDatabase,
 } from "./key-space.ts";
-export { KnownPlaces } from "./known-places.ts";
+export { KnownPlaces } from "./key-space-cache.ts";
 export { ListElements } from "./collections/list-elements.ts";
-export { joinedBytesMax, pieceBytes, type StringPart } from "./strings/long-string.ts";
+export { joinedBytesMax, stringChunkBytes, type StringPart } from "./strings/long-string.ts";
 export * from "./expiry/maintenance.ts";
 export { packedElementsMax } from "./collections/packed-map.ts";
 export { positionAfter } from "./collections/positions.ts";
@@ -52,7 +52,7 @@ export {
   MergedMembers,
 } from "./collections/merged-members.ts";
 export { rowOfSetMember, SetMembers, unionOf } from "./collections/set-members.ts";
-export { SharedCount } from "./collections/shared-count.ts";
+export { IntersectionCount } from "./collections/intersection-count.ts";
 export { GroupCosts } from "./streams/stream-costs.ts";
 export {
   encodeFields,
@@ -78,9 +78,9 @@ export { TooMuchWork, Work } from "./work.ts";
 export {
   type Cas,
   casOf,
-  noMarks,
-  type StringMarks,
+  noMetadata,
+  type StringMetadata,
   readCas,
   writeCas,
-} from "./strings/string-marks.ts";
+} from "./strings/string-metadata.ts";
 export { notPlain } from "./strings/plain-text.ts";

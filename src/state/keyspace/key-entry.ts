@@ -1,11 +1,10 @@
-// One key while a transaction uses it. Its record is read once, and written once in the end if it
-// has changed.
+// One key within a transaction. Its record is read once, and written back once if it has changed.
 //
 // The record: the type with four flags (1 byte), the deadline (8 bytes, if flagged), when elements
-// expire (the same), the marks of a string (strings/string-marks.ts, if flagged), then the value of
-// a string, the elements of a small collection, or the id of a large one (8 bytes, flagged) and its
-// counter (varint). A string in pieces (strings/long-string.ts) has the id and the counter of
-// these.
+// expire (the same), the metadata of a string (strings/string-metadata.ts, if flagged), then the
+// value of a string, the elements of a small collection, or the id of a large one (8 bytes,
+// flagged) and its counter (varint). A string in chunks (strings/long-string.ts) has the id and the
+// counter of these.
 //
 // The record of a string that has nothing but its value, or a deadline too, is read only if
 // somebody asks for the value: the store knows how it begins (`ValueReader.presence`). So a key
@@ -28,12 +27,12 @@ import { isHuge, LongString, type StringPart } from "./strings/long-string.ts";
 import { deadlineKey, droppedKey, fieldDeadlineKey, isHeadOf, newRecord } from "./records.ts";
 import { readDeadline } from "./expiry/stored-deadline.ts";
 import {
-  marksSize,
-  noMarks,
-  readMarks,
-  type StringMarks,
-  writeMarks,
-} from "./strings/string-marks.ts";
+  metadataSize,
+  noMetadata,
+  readMetadata,
+  type StringMetadata,
+  writeMetadata,
+} from "./strings/string-metadata.ts";
 
 /** As stored. */
 export const dataTypes = ["string", "hash", "list", "set", "zset", "stream"] as const;
@@ -44,9 +43,9 @@ export type CollectionType = Exclude<DataType, "string">;
 export const deadlineFlag = numberMark;
 const largeFlag = 0x20;
 const dueFlag = 0x40;
-const marksFlag = 0x80;
+const metadataFlag = 0x80;
 
-/** A longer string is stored in pieces once a part of it is written. */
+/** A longer string is stored in chunks once a part of it is written. */
 const wholeBytesMax = 8 * 1024;
 
 /** A copy that is dropped again costs an eighth of one that is stored. */
@@ -62,11 +61,11 @@ export class KeyEntry {
   #deadlineMs = 0;
   /** Undefined while it is only in the record, which has nothing else then. */
   #text: Uint8Array | undefined = emptyBytes;
-  #marks: StringMarks = noMarks;
-  /** A collection, or the pieces of a string. */
+  #metadata: StringMetadata = noMetadata;
+  /** A collection, or the chunks of a string. */
   #collection: Collection | undefined;
-  /** Of a string in pieces, `#text` has what stands in the record: their id, and the length. */
-  #isInPieces = false;
+  /** Of a string in chunks, `#text` has what stands in the record: their id, and the length. */
+  #isInChunks = false;
   #longString: LongString | undefined;
   #isChanged = false;
   #isCounted = false;
@@ -116,9 +115,9 @@ export class KeyEntry {
     const flags = record[0] ?? 0xff;
     const type = dataTypes[flags & 0x0f];
     const dueAt = (flags & deadlineFlag) === 0 ? 1 : 9;
-    const marksAt = dueAt + ((flags & dueFlag) === 0 ? 0 : 8);
-    this.#marks = (flags & marksFlag) === 0 ? noMarks : readMarks(record, marksAt);
-    const valueAt = marksAt + marksSize(this.#marks);
+    const metadataAt = dueAt + ((flags & dueFlag) === 0 ? 0 : 8);
+    this.#metadata = (flags & metadataFlag) === 0 ? noMetadata : readMetadata(record, metadataAt);
+    const valueAt = metadataAt + metadataSize(this.#metadata);
     const isLarge = (flags & largeFlag) !== 0;
     if (type === undefined || record.length < valueAt + (isLarge ? 9 : 0)) {
       throw new CorruptionError("the record of a key does not parse");
@@ -127,9 +126,9 @@ export class KeyEntry {
     this.#isStored = true;
     this.#deadlineMs = dueAt === 1 ? 0 : readDeadline(record, 1);
     this.#storedDeadlineMs = this.#deadlineMs;
-    this.#storedDueMs = marksAt === dueAt ? 0 : readU64(record, dueAt);
+    this.#storedDueMs = metadataAt === dueAt ? 0 : readU64(record, dueAt);
     this.#storedId = isLarge ? readU64(record, valueAt) : 0;
-    this.#isInPieces = isLarge && type === "string";
+    this.#isInChunks = isLarge && type === "string";
     this.#text = record.subarray(valueAt);
   }
 
@@ -139,12 +138,14 @@ export class KeyEntry {
 
   /** Undefined when there is no such key. A key is gone when its last element is. */
   get type(): DataType | undefined {
-    return this.#collection?.isChanged === true && !this.#isInPieces && this.#collection.isEmpty
+    return this.#collection?.isChanged === true && !this.#isInChunks && this.#collection.isEmpty
       ? undefined
       : this.#type;
   }
 
-  /** Unlike `type` it reads nothing, and so does not see that a large collection was just emptied. */
+  /**
+   * Unlike `type` it reads nothing, and so does not see that a large collection was just emptied.
+   */
   get mayExist(): boolean {
     return (this.#collection?.id === 0 ? this.type : this.#type) !== undefined;
   }
@@ -180,8 +181,8 @@ export class KeyEntry {
    * caller would cache a wrong value.
    */
   get text(): Uint8Array | undefined {
-    if (this.#isInPieces) {
-      return this.#pieces().read(0, this.#pieces().length);
+    if (this.#isInChunks) {
+      return this.#chunks().read(0, this.#chunks().length);
     }
     const text = this.#whole();
     this.#store.work.read(0, text?.length ?? 0);
@@ -196,17 +197,17 @@ export class KeyEntry {
 
   /** As `text`, for a caller that reads few of its bytes. */
   get probedText(): Uint8Array | undefined {
-    return this.#isInPieces || this.#whole() === undefined ? this.text : this.#loaded();
+    return this.#isInChunks || this.#whole() === undefined ? this.text : this.#loaded();
   }
 
   /** As setting `text`, to a copy of it in which little differs. Only the last one is kept. */
   amendText(text: Uint8Array): void {
-    const isAgain = this.#isChanged && !this.#isInPieces;
+    const isAgain = this.#isChanged && !this.#isInChunks;
     this.#store.work.keep(0, isAgain ? text.length >> copyShareBits : text.length);
     this.#setText(text);
   }
 
-  /** As `text`, of a string that is not in pieces. */
+  /** As `text`, of a string that is not in chunks. */
   #whole(): Uint8Array | undefined {
     if (this.#text === undefined) {
       const textAt = this.#storedDeadlineMs === 0 ? 1 : 9;
@@ -242,28 +243,28 @@ export class KeyEntry {
     this.#isChanged = true;
     this.#type = "string";
     this.#text = text;
-    this.#marks = noMarks;
+    this.#metadata = noMetadata;
     this.#leaveCollection();
   }
 
   /** Only for a string: how long it is. */
   get textBytes(): number {
-    return this.#isInPieces ? this.#pieces().length : this.#loaded().length;
+    return this.#isInChunks ? this.#chunks().length : this.#loaded().length;
   }
 
   /** Only for a string: without the parts that were never written. */
   get storedTextBytes(): number {
-    return this.#isInPieces ? this.#pieces().storedBytes : this.#loaded().length;
+    return this.#isInChunks ? this.#chunks().storedBytes : this.#loaded().length;
   }
 
-  get pieceCount(): number {
-    return this.#isInPieces ? this.#pieces().pieceCount : 0;
+  get chunkCount(): number {
+    return this.#isInChunks ? this.#chunks().chunkCount : 0;
   }
 
   /** The bytes of a string from `start` up to `end`, as far as it has them. */
   textPart(start: number, end: number): Uint8Array {
-    if (this.#isInPieces) {
-      return this.#pieces().read(start, Math.max(start, Math.min(end, this.#pieces().length)));
+    if (this.#isInChunks) {
+      return this.#chunks().read(start, Math.max(start, Math.min(end, this.#chunks().length)));
     }
     const part = this.#loaded().subarray(start, end);
     this.#store.work.read(0, part.length);
@@ -272,14 +273,14 @@ export class KeyEntry {
 
   /** The same without what was never written. */
   writtenParts(start: number, end: number): Iterable<StringPart> {
-    return this.#isInPieces
-      ? this.#pieces().writtenParts(start, end)
+    return this.#isInChunks
+      ? this.#chunks().writtenParts(start, end)
       : [{ offset: start, bytes: this.textPart(start, end) }];
   }
 
   /** Unlike `textBytes` it reads nothing. */
   get isHugeString(): boolean {
-    return this.#isInPieces && isHuge(this.#pieces().length, this.#store.work);
+    return this.#isInChunks && isHuge(this.#chunks().length, this.#store.work);
   }
 
   /**
@@ -287,7 +288,7 @@ export class KeyEntry {
    * dropped.
    */
   writeText(offset: number, part: Uint8Array): void {
-    if (!this.#isInPieces) {
+    if (!this.#isInChunks) {
       // A key without a type may still have the record of a collection that was emptied.
       const whole = (this.type === undefined ? undefined : this.#whole()) ?? emptyBytes;
       const lengthBytes = Math.max(whole.length, offset + part.length);
@@ -301,32 +302,32 @@ export class KeyEntry {
         return;
       }
       this.text = emptyBytes;
-      this.#isInPieces = true;
+      this.#isInChunks = true;
       this.#collection = new Collection(this.#store, emptyBytes, this.#store.nextId(), 0);
-      this.#pieces().write(0, whole);
+      this.#chunks().write(0, whole);
     }
     this.#isChanged = true;
-    this.#marks = noMarks;
-    this.#pieces().write(offset, part);
+    this.#metadata = noMetadata;
+    this.#chunks().write(offset, part);
   }
 
-  /** Only for a string in pieces. */
-  #pieces(): LongString {
+  /** Only for a string in chunks. */
+  #chunks(): LongString {
     this.#longString ??= new LongString(this.#stored(), this.#store.work);
     return this.#longString;
   }
 
   /** Only for a string. */
-  get marks(): StringMarks {
-    return this.#marks;
+  get metadata(): StringMetadata {
+    return this.#metadata;
   }
 
-  set marks(marks: StringMarks) {
+  set metadata(metadata: StringMetadata) {
     this.#isChanged = true;
-    this.#marks = marks;
+    this.#metadata = metadata;
   }
 
-  /** What the records of its elements or pieces are stored under; 0 when it is one record. */
+  /** What the records of its elements or chunks are stored under; 0 when it is one record. */
   get elementsId(): number {
     return this.#collection?.id ?? this.#storedId;
   }
@@ -369,7 +370,7 @@ export class KeyEntry {
     this.#type = undefined;
     this.#deadlineMs = 0;
     this.#text = emptyBytes;
-    this.#marks = noMarks;
+    this.#metadata = noMetadata;
     this.#leaveCollection();
   }
 
@@ -377,7 +378,7 @@ export class KeyEntry {
   #leaveCollection(): void {
     this.#collection?.clear();
     this.#collection = undefined;
-    this.#isInPieces = false;
+    this.#isInChunks = false;
     this.#longString = undefined;
   }
 
@@ -389,11 +390,11 @@ export class KeyEntry {
     this.#isChanged = true;
     this.#type = type;
     this.#deadlineMs = from.#deadlineMs;
-    this.#isInPieces = from.#isInPieces;
-    const isText = type === "string" && !this.#isInPieces;
+    this.#isInChunks = from.#isInChunks;
+    const isText = type === "string" && !this.#isInChunks;
     this.#text = isText ? from.#whole() : emptyBytes;
     this.#store.work.keep(0, this.#text?.length ?? 0);
-    this.#marks = from.#marks;
+    this.#metadata = from.#metadata;
     this.#collection = type === undefined || isText ? undefined : from.#stored();
     this.#longString = from.#longString;
     from.#longString = undefined;
@@ -413,7 +414,7 @@ export class KeyEntry {
     const { writer } = this.#store;
     const { type } = this;
     this.#collection?.state?.store();
-    const isCollection = type !== undefined && (type !== "string" || this.#isInPieces);
+    const isCollection = type !== undefined && (type !== "string" || this.#isInChunks);
     const id = isCollection ? this.elementsId : 0;
     const deadlineMs = type === undefined ? 0 : this.#deadlineMs;
     const dueMs = isCollection ? (this.#collection?.dueMs ?? this.#storedDueMs) : 0;
@@ -455,12 +456,12 @@ export class KeyEntry {
     // What was not loaded is written as it was.
     const stored = this.#text ?? emptyBytes;
     const counter = this.#collection?.counter ?? (id === 0 ? 0 : readVarint(stored, 8));
-    const idAt = headBytes + marksSize(this.#marks);
+    const idAt = headBytes + metadataSize(this.#metadata);
     const record =
       id === 0 ? this.#value(headBytes) : new Uint8Array(idAt + 8 + varintLength(counter));
     record[0] = dataTypes.indexOf(type);
-    if (marksSize(this.#marks) > 0) {
-      record[0] |= marksFlag;
+    if (metadataSize(this.#metadata) > 0) {
+      record[0] |= metadataFlag;
     }
     if (deadlineMs !== 0) {
       record[0] |= deadlineFlag;
@@ -475,7 +476,7 @@ export class KeyEntry {
       writeU64(record, idAt, id);
       writeVarint(record, idAt + 8, counter);
       if (idAt > headBytes) {
-        writeMarks(record, headBytes, this.#marks);
+        writeMetadata(record, headBytes, this.#metadata);
       }
     }
     return record;
@@ -486,13 +487,13 @@ export class KeyEntry {
     if (packed !== undefined) {
       return packed;
     }
-    const textAt = headBytes + marksSize(this.#marks);
+    const textAt = headBytes + metadataSize(this.#metadata);
     const text = this.#whole() ?? emptyBytes;
     const recordBytes = textAt + text.length;
     const record = newRecord(recordBytes);
     record.set(text, textAt);
     if (textAt > headBytes) {
-      writeMarks(record, headBytes, this.#marks);
+      writeMetadata(record, headBytes, this.#metadata);
     }
     return record;
   }

@@ -1,11 +1,11 @@
 // A chunked array of numbers. A single array is copied whenever it grows, which for ten million
 // blocks the event loop for some tenths of a second.
 
-const pieceBits = 13;
-const pieceMask = (1 << pieceBits) - 1;
+const chunkBits = 13;
+const chunkMask = (1 << chunkBits) - 1;
 
 export class NumberList {
-  readonly #pieces: number[][] = [];
+  readonly #chunks: number[][] = [];
   #length = 0;
 
   get length(): number {
@@ -13,17 +13,17 @@ export class NumberList {
   }
 
   get(index: number): number {
-    return (this.#pieces[index >>> pieceBits] as number[])[index & pieceMask] as number;
+    return (this.#chunks[index >>> chunkBits] as number[])[index & chunkMask] as number;
   }
 
   /** Of a number that is there. */
   set(index: number, value: number): void {
-    (this.#pieces[index >>> pieceBits] as number[])[index & pieceMask] = value;
+    (this.#chunks[index >>> chunkBits] as number[])[index & chunkMask] = value;
   }
 
   push(value: number): void {
-    const piece = (this.#pieces[this.#length >>> pieceBits] ??= []);
-    piece[this.#length++ & pieceMask] = value;
+    const chunk = (this.#chunks[this.#length >>> chunkBits] ??= []);
+    chunk[this.#length++ & chunkMask] = value;
   }
 
   /** Keeps the first so many, and the memory of the others. */

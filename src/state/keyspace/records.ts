@@ -7,7 +7,7 @@
 //                                          when it will be emptied, and its reservations
 //   0x00 0x03                              the settings of the whole store (apply/data-settings.ts)
 //   0x01 space(6) hash(6) key              a key: its type, its deadline, and its value or an id
-//   0x02 id(8) element                     an element of a large collection, or a piece of a long
+//   0x02 id(8) element                     an element of a large collection, or a chunk of a long
 //                                          string
 //   0x03 deadline(8) space(6) hash(6) key  a key with a deadline, in the order of deadlines
 //   0x04 id(8)                             a large collection that nothing refers to any more

@@ -4,7 +4,7 @@
 
 import { DecodeError, type MemberId, type Rng } from "../../../src/base/index.ts";
 import type {
-  IntroductionJudge,
+  IntroductionValidator,
   OutgoingFrame,
   PeerAddress,
   PeerHandlers,
@@ -47,7 +47,7 @@ interface Station {
 }
 
 interface Meeting {
-  readonly judge: IntroductionJudge;
+  readonly judge: IntroductionValidator;
   /** As it was when the connection was made; undefined once it has arrived. */
   introduction: Uint8Array | undefined;
   verdict: "pending" | "welcome" | RefusalReason;

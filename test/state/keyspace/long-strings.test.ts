@@ -42,7 +42,7 @@ function change(database: Database, model: Model, rng: SeededRng): void {
     model[to] = old;
     model[at] = kind === 2 ? undefined : old;
   } else if (kind === 4 && old !== undefined) {
-    database.setMarks(name, { flags: 7, cas: 0, isStale: false, isClaimed: false });
+    database.setMetadata(name, { flags: 7, cas: 0, isStale: false, isClaimed: false });
   } else if (kind === 5 && old !== undefined) {
     database.setDeadline(name, rng.below(2) * 1_000_000);
   } else {

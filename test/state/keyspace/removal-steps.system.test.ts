@@ -4,7 +4,7 @@
 import { expect, it, vi } from "vitest";
 import { maintainData } from "../../../src/state/apply/data-maintenance.ts";
 import { release02Level, utf8 } from "../../../src/base/index.ts";
-import { findEvictable, KeySpace, noMarks } from "../../../src/state/keyspace/index.ts";
+import { findEvictable, KeySpace, noMetadata } from "../../../src/state/keyspace/index.ts";
 import { DataMaintenance } from "../../../src/wire/index.ts";
 import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
 
@@ -26,7 +26,7 @@ function addItems({ store, nowMs }: CommandWorld, lifeMs: number): void {
     for (let at = 0; at < count; at++) {
       const key = utf8(String(at));
       keySpace.database(0).setString(key, large(at), nowMs + lifeMs);
-      keySpace.database(0).setMarks(key, { ...noMarks, flags: 1 });
+      keySpace.database(0).setMetadata(key, { ...noMetadata, flags: 1 });
     }
     keySpace.flush();
   });

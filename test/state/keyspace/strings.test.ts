@@ -37,7 +37,7 @@ function change(database: Database, key: Uint8Array, nowMs: number, rng: SeededR
     const text = Uint8Array.from({ length: rng.below(20) }, () => rng.below(3) * 0x10);
     database.setString(key, text, deadlineMs);
     if (kind === 2) {
-      database.setMarks(key, { flags: rng.below(3), cas: 0, isStale: false, isClaimed: true });
+      database.setMetadata(key, { flags: rng.below(3), cas: 0, isStale: false, isClaimed: true });
     }
   }
 }

@@ -8,7 +8,7 @@ import {
   commonDatabase,
   type Database,
   type KeySpace,
-  noMarks,
+  noMetadata,
 } from "../../../state/keyspace/index.ts";
 import { type MemcachedCommand, MemcachedCommandAction } from "../../../wire/index.ts";
 import { comparedCas } from "./cas.ts";
@@ -56,7 +56,7 @@ export function read(
   if (value === undefined) {
     return "notFound";
   }
-  const { flags, isStale, isClaimed } = database.marksOf(key);
+  const { flags, isStale, isClaimed } = database.metadataOf(key);
   const deadlineMs = database.deadlineOf(key);
   const isEnding =
     renewedBelowSeconds > 0 &&
@@ -115,7 +115,7 @@ function fetch(
     const deadlineMs = deadlineOf(keySpace, createdExpirySeconds, nowMs);
     const cas = casOf(command.chosenCas);
     database.setString(key, emptyBytes, deadlineMs);
-    database.setMarks(key, { ...noMarks, cas, isClaimed: true });
+    database.setMetadata(key, { ...noMetadata, cas, isClaimed: true });
     removeExpired(database, key, nowMs);
     return new Item(emptyBytes, 0, cas, secondsLeft(deadlineMs, nowMs), false, false, true);
   }
@@ -125,7 +125,7 @@ function fetch(
   }
   const item = read(keySpace, command, nowMs, casOffset);
   if (item instanceof Item && item.isWon) {
-    database.setMarks(key, { ...database.marksOf(key), cas, isClaimed: true });
+    database.setMetadata(key, { ...database.metadataOf(key), cas, isClaimed: true });
   }
   removeExpired(database, key, nowMs);
   return item;
@@ -136,13 +136,13 @@ function fetch(
  */
 function casOfItem(database: Database, key: Uint8Array, casOffset: number): Cas {
   const cas = database.casOf(key);
-  return cas === 0 || database.marksOf(key).cas !== 0 ? cas : Number(cas) + casOffset;
+  return cas === 0 || database.metadataOf(key).cas !== 0 ? cas : Number(cas) + casOffset;
 }
 
 /** The key keeps its cas. */
 function touch(database: Database, key: Uint8Array, cas: Cas, deadlineMs: number): void {
   database.setDeadline(key, deadlineMs);
-  database.setMarks(key, { ...database.marksOf(key), cas });
+  database.setMetadata(key, { ...database.metadataOf(key), cas });
 }
 
 /** What has a deadline in the past would be there for the rest of the transaction. */
@@ -217,7 +217,7 @@ class Change {
     const { key } = this.#command;
     this.#database.setString(key, value, deadlineMs);
     if (flags !== 0 || cas !== 0) {
-      this.#database.setMarks(key, { ...noMarks, flags, cas });
+      this.#database.setMetadata(key, { ...noMetadata, flags, cas });
     }
   }
 
@@ -240,9 +240,9 @@ class Change {
     if (!takesStale || comparedCas(this.#command) > casOfItem(database, key, this.#casOffset)) {
       return "exists";
     }
-    const { isClaimed } = database.marksOf(key);
+    const { isClaimed } = database.metadataOf(key);
     database.setString(key, value);
-    database.setMarks(key, { flags, cas: this.#newCas, isStale: true, isClaimed });
+    database.setMetadata(key, { flags, cas: this.#newCas, isStale: true, isClaimed });
     return this.#stored(value);
   }
 
@@ -268,7 +268,7 @@ class Change {
 
   /** Flags and expiry stay. */
   #rewrite(value: Uint8Array): void {
-    this.#write(value, this.#database.marksOf(this.#command.key).flags);
+    this.#write(value, this.#database.metadataOf(this.#command.key).flags);
   }
 
   #count(): Result {
@@ -334,8 +334,8 @@ class Change {
       this.#write(emptyBytes, this.#command.flags, this.#deadlineOf(expirySeconds), cas);
     }
     if (action !== DELETE) {
-      const { flags } = database.marksOf(key);
-      database.setMarks(key, { ...noMarks, flags, cas: this.#newCas, isStale: true });
+      const { flags } = database.metadataOf(key);
+      database.setMetadata(key, { ...noMetadata, flags, cas: this.#newCas, isStale: true });
       if (changesExpiry) {
         database.setDeadline(key, this.#deadlineOf(expirySeconds));
       }

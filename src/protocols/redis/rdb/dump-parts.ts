@@ -4,7 +4,7 @@
 import { totalLength, utf8 } from "../../../base/index.ts";
 import {
   joinedBytesMax,
-  pieceBytes,
+  stringChunkBytes,
   type StreamState,
   TooMuchWork,
 } from "../../../state/keyspace/index.ts";
@@ -99,15 +99,15 @@ function* partsOfString(
 ): Generator<readonly Uint8Array[], void> {
   let [part, length, last] = [[] as Uint8Array[], 0, 0];
   for (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += pieceBytes) {
-      const piece = chunk.subarray(at, at + pieceBytes);
+    for (let at = 0; at < chunk.length; at += stringChunkBytes) {
+      const piece = chunk.subarray(at, at + stringChunkBytes);
       if (hasOnes(piece)) {
         part.push(utf8(String(length)), new Uint8Array(piece));
       }
       [length, last] = [length + piece.length, piece.at(-1) as number];
       // Zeros count for a little, so that the member is not held for long.
       const isDue = length % (16 * 1024 * 1024) === 0;
-      if (isDue || (part.length / 2 + 2) * (pieceBytes + elementOverheadBytes) > bytesMax) {
+      if (isDue || (part.length / 2 + 2) * (stringChunkBytes + elementOverheadBytes) > bytesMax) {
         yield [...part, utf8(String(length - 1)), Uint8Array.of(last)];
         part = [];
       }

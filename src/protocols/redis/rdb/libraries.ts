@@ -5,10 +5,10 @@ import { RdbReader, RdbFormatError, type UnpackingMeter } from "./rdb-reader.ts"
 import { readString, stringBytes } from "./strings.ts";
 
 /** Precedes each library. */
-export const libraryMark = 245;
+export const libraryOpcode = 245;
 
 export function libraryBytes(codes: readonly Uint8Array[]): Uint8Array {
-  return concatBytes(codes.flatMap((code) => [Uint8Array.of(libraryMark), ...stringBytes(code)]));
+  return concatBytes(codes.flatMap((code) => [Uint8Array.of(libraryOpcode), ...stringBytes(code)]));
 }
 
 /** Throws RdbFormatError. */
@@ -16,7 +16,7 @@ export function readLibraries(bytes: Uint8Array, meter?: UnpackingMeter): readon
   const reader = new RdbReader(bytes, meter);
   const codes: Uint8Array[] = [];
   while (reader.left > 0) {
-    if (reader.byte() !== libraryMark) {
+    if (reader.byte() !== libraryOpcode) {
       throw new RdbFormatError("given type is not a function");
     }
     meter?.unpack(1, 0);

@@ -1,4 +1,4 @@
-// Reads the files that Redis saves ("dump.rdb"), key by key and in pieces, so that files of any
+// Reads the files that Redis saves ("dump.rdb"), key by key and in chunks, so that files of any
 // size can be read. quoratectl loads this file on demand.
 //
 // A value is not taken apart here: its bytes are those that RESTORE takes. Only its end is found,
@@ -9,8 +9,8 @@ import { emptyBytes, equalBytes, fromUtf8 } from "../../../base/index.ts";
 import { requestBytesMax } from "../resp/request-parser.ts";
 import { RdbReader, RdbFormatError } from "./rdb-reader.ts";
 import { HashTemplates, templateKinds } from "./hash-templates.ts";
-import { libraryMark } from "./libraries.ts";
-import { PieceReader, type ReadPiece } from "./piece-reader.ts";
+import { libraryOpcode } from "./libraries.ts";
+import { ChunkReader, type ReadChunk } from "./chunk-reader.ts";
 import { streamKinds } from "./stream.ts";
 import { readAnyLength, readString } from "./strings.ts";
 import { isOfValkey, kindIn, kinds, otherKinds } from "./value.ts";
@@ -43,11 +43,11 @@ const headBytes = 9;
 const firstVersionWithChecksum = 5;
 
 /** RDB's opcodes, which stand where the type of a value could. */
-const marks = {
+const opcodes = {
   neverEvicted: 241,
   hashTemplate: 242,
   slot: 244,
-  functions: libraryMark,
+  functions: libraryOpcode,
   moduleData: 247,
   idleTime: 248,
   frequency: 249,
@@ -75,21 +75,21 @@ export interface SavedExtras {
 }
 
 class SavedFile {
-  readonly #reader: PieceReader;
+  readonly #reader: ChunkReader;
   readonly #extras: SavedExtras;
   readonly #templates = new HashTemplates();
   #version = 0;
   #databaseIndex = 0;
   #deadlineMs = 0;
 
-  constructor(read: ReadPiece, extras: SavedExtras) {
-    this.#reader = new PieceReader(read);
+  constructor(read: ReadChunk, extras: SavedExtras) {
+    this.#reader = new ChunkReader(read);
     this.#extras = extras;
   }
 
   *keys(): Generator<SavedKey, void> {
     this.#version = this.#head();
-    for (let kind = this.#reader.byte(); kind !== marks.end; kind = this.#reader.byte()) {
+    for (let kind = this.#reader.byte(); kind !== opcodes.end; kind = this.#reader.byte()) {
       if (kind <= kindMax) {
         yield this.#key(kind);
         this.#deadlineMs = 0;
@@ -157,37 +157,37 @@ class SavedFile {
   #mark(kind: number): void {
     const reader = this.#reader;
     // Valkey has other meanings for these.
-    const isForeign = kind < marks.slot && isOfValkey(this.#version);
+    const isForeign = kind < opcodes.slot && isOfValkey(this.#version);
     switch (isForeign ? undefined : kind) {
-      case marks.neverEvicted:
+      case opcodes.neverEvicted:
         this.#extras.hasBlessedKeys = true;
         return;
-      case marks.hashTemplate:
+      case opcodes.hashTemplate:
         return this.#template();
-      case marks.database:
+      case opcodes.database:
         this.#databaseIndex = this.#length();
         return;
-      case marks.deadlineMs:
+      case opcodes.deadlineMs:
         this.#deadlineMs = Number(new RdbReader(reader.bytes(8)).signed(8));
         return;
-      case marks.deadlineSeconds:
+      case opcodes.deadlineSeconds:
         this.#deadlineMs = 1000 * new RdbReader(reader.bytes(4)).unsigned(4);
         return;
-      case marks.information:
+      case opcodes.information:
         return this.#information();
-      case marks.functions:
+      case opcodes.functions:
         this.#extras.libraries.push(this.#string());
         return;
-      case marks.sizes:
+      case opcodes.sizes:
         return this.#skipLengths(2);
-      case marks.slot:
+      case opcodes.slot:
         this.#extras.isOfShard = true;
         return this.#skipLengths(3);
-      case marks.idleTime:
+      case opcodes.idleTime:
         return this.#skipLengths(1);
-      case marks.frequency:
+      case opcodes.frequency:
         return reader.skip(1);
-      case marks.moduleData:
+      case opcodes.moduleData:
         return this.#skipModuleData();
       default:
         throw new RdbFormatError(`parts of kind ${kind} are not known`);
@@ -208,7 +208,7 @@ class SavedFile {
     if (fromUtf8(name) === "aof-base") {
       this.#extras.isAppendOnlyBase = fromUtf8(value) === "1";
     } else if (fromUtf8(name) === "slot-info") {
-      // Valkey has this in place of a mark.
+      // Valkey has this in place of an opcode.
       this.#extras.isOfShard = true;
     }
   }
@@ -441,7 +441,7 @@ class SavedFile {
  * behind the last key.
  */
 export function savedKeys(
-  read: ReadPiece,
+  read: ReadChunk,
   extras: SavedExtras = { libraries: [] },
 ): Generator<SavedKey, void> {
   return new SavedFile(read, extras).keys();

@@ -8,7 +8,7 @@
 // are read and written where Lua keeps them: a call into WebAssembly for each takes far longer.
 
 import { emptyBytes, fromUtf8, utf8 } from "../../../base/index.ts";
-import { KnownStrings } from "./known-strings.ts";
+import { StringCache } from "./string-cache.ts";
 import { LoopCounter } from "./loop-counter.ts";
 import { instantiateLua, type LuaCode, placeFunction } from "./lua-code.ts";
 import { LuaError, LuaLimitError } from "./lua-error.ts";
@@ -26,7 +26,7 @@ const stepsPerBlock = 10;
 const stepsPerHostCall = 20;
 const stepsPerError = 500;
 /** Longer strings have a block of their own on their way in. */
-const passageBytes = 4096;
+const scratchBytes = 4096;
 /** Up to here a loop copies bytes faster than a function. */
 const shortBytes = 32;
 
@@ -46,12 +46,12 @@ export class LuaState {
   readonly #dataEnd: number;
   readonly #stackStart: number;
   readonly #main: number;
-  readonly #passage: number;
+  readonly #scratch: number;
   readonly #dispatchAt: number;
   readonly #functions: HostFunction[] = [];
   readonly #onWork: (steps: number) => void;
   readonly #onLimit: StateOptions["onLimit"];
-  readonly #strings = new KnownStrings();
+  readonly #strings = new StringCache();
   /** The thread that runs: coroutines have their own. */
   #thread: number;
 
@@ -86,7 +86,7 @@ export class LuaState {
     });
     this.#main = code.lua_newstate(allocate, 0);
     this.#thread = this.#main;
-    this.#passage = heap.resize(0, 0, passageBytes);
+    this.#scratch = heap.resize(0, 0, scratchBytes);
     this.#dispatchAt = placeFunction(code, 1, (thread) => this.#dispatch(thread as number));
     code.lua_sethook(
       this.#main,
@@ -318,7 +318,7 @@ export class LuaState {
   // Pushing and popping.
 
   /** Grows the stack for `count` values, or returns false. */
-  hasRoomFor(count: number): boolean {
+  checkStack(count: number): boolean {
     return this.#code.lua_checkstack(this.#thread, count) !== 0;
   }
 
@@ -387,7 +387,7 @@ export class LuaState {
   /** Pushes the `length` bytes from `start` on. */
   pushPart(value: Uint8Array, start: number, length: number): void {
     this.#onWork(length / bytesPerStep);
-    const block = length <= passageBytes ? this.#passage : this.#heap.resize(0, 0, length);
+    const block = length <= scratchBytes ? this.#scratch : this.#heap.resize(0, 0, length);
     const { bytes } = this.#heap;
     if (length > shortBytes) {
       bytes.set(length === value.length ? value : value.subarray(start, start + length), block);
@@ -397,7 +397,7 @@ export class LuaState {
       }
     }
     this.#code.lua_pushlstring(this.#thread, block, length);
-    if (block !== this.#passage) {
+    if (block !== this.#scratch) {
       this.#heap.resize(block, length, 0);
     }
   }

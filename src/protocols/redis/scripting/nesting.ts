@@ -13,5 +13,5 @@ const valuesPerLevel = 4;
 /** Whether a table may be read or made at that depth, which counts from 1. */
 export function mayNest(lua: LuaState, depth: number): boolean {
   const isTooDeep = depth > shallowDataMax && lua.nestedCalls > shallowCallsMax;
-  return depth <= dataDepthMax && !isTooDeep && lua.hasRoomFor(valuesPerLevel);
+  return depth <= dataDepthMax && !isTooDeep && lua.checkStack(valuesPerLevel);
 }

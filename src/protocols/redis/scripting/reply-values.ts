@@ -76,7 +76,7 @@ function pairsOf(items: readonly Reply[]): readonly Reply[] {
 }
 
 function checkRoom(lua: LuaState): void {
-  if (!lua.hasRoomFor(8)) {
+  if (!lua.checkStack(8)) {
     throw new ErrorReply("ERR reached lua stack limit");
   }
 }

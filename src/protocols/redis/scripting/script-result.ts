@@ -59,7 +59,7 @@ export class ScriptResult {
         }
         return lua.booleanAt(-1) ? 1 : null;
       case luaTypes.table:
-        return depth < depthMax && lua.hasRoomFor(8)
+        return depth < depthMax && lua.checkStack(8)
           ? this.#ofTable(depth + 1)
           : new ErrorReply("ERR reached lua stack limit");
       default:

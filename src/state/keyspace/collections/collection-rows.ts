@@ -56,13 +56,13 @@ export function* walk<T>(
   isReverse: boolean,
 ): Generator<T, void, undefined> {
   let limit = firstLimit;
-  let piece = read(limit, start, end);
-  yield* piece;
-  while (piece.length === limit) {
-    const last = keyOf(piece.at(-1) as T);
+  let chunk = read(limit, start, end);
+  yield* chunk;
+  while (chunk.length === limit) {
+    const last = keyOf(chunk.at(-1) as T);
     limit = Math.min(walkedRows, 2 * limit);
-    piece = isReverse ? read(limit, start, last) : read(limit, successor(last), end);
-    yield* piece;
+    chunk = isReverse ? read(limit, start, last) : read(limit, successor(last), end);
+    yield* chunk;
   }
 }
 

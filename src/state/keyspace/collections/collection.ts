@@ -26,7 +26,7 @@ import {
 import type { DataReader, DataWriter, TakePart } from "../data-store.ts";
 import type { ExpiryHorizon } from "../expiry/expiry-horizon.ts";
 import { PackedMap, packedElementsMax } from "./packed-map.ts";
-import { recordKeys } from "./passing-keys.ts";
+import { recordKeys } from "./scratch-keys.ts";
 import { abandonedKey, droppedKey, elementBound } from "../records.ts";
 import { Visit } from "./visit.ts";
 import type { Work } from "../work.ts";
@@ -225,7 +225,9 @@ export class Collection {
     }
   }
 
-  /** Whether a command on up to `limit` elements should count them for `expect`, which is work too. */
+  /**
+   * Whether a command on up to `limit` elements should count them for `expect`, which is work too.
+   */
   isWorthCounting(limit: number): boolean {
     const isLarge = limit > packedElementsMax && this.#packed === undefined;
     return isLarge && !this.#store.isReadOnly;

@@ -4,7 +4,7 @@
 //   f number(4) field              order and flag (varint), deadline(8) if flagged, value
 //   d deadline(8) number(4) field  nothing: the fields with a deadline, in the order of deadlines
 //
-// The first part is that of scattered.ts. The order says which field came first; a hash of
+// The first part is that of hash-order.ts. The order says which field came first; a hash of
 // few fields answers them in that order, as Redis does.
 
 import {
@@ -23,7 +23,7 @@ import type { RowVisitor } from "../../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
 import { type RemovalBudget, removeWithin } from "../expiry/removal-budget.ts";
 import type { TakePart } from "../data-store.ts";
-import { nameAt, nameOfRow, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
+import { nameAt, nameOfRow, scanByHash, hashedKey, hashedName } from "./hash-order.ts";
 import type { Visit } from "./visit.ts";
 
 const deadlineTag = 0x64;
@@ -97,7 +97,7 @@ export class HashFields {
   }
 
   get(field: Uint8Array): HashField | undefined {
-    const record = this.#collection.get(scatteredKey(fieldTag, field));
+    const record = this.#collection.get(hashedKey(fieldTag, field));
     return record === undefined ? undefined : this.#living(field, decode(record));
   }
 
@@ -109,7 +109,7 @@ export class HashFields {
 
   /** Returns whether the field is new. `deadlineMs` is 0 for none. */
   set(field: Uint8Array, value: Uint8Array, deadlineMs: number): boolean {
-    const key = scatteredKey(fieldTag, field);
+    const key = hashedKey(fieldTag, field);
     const record = this.#collection.get(key);
     const old = record === undefined ? undefined : decode(record);
     const order = old?.order ?? this.#takeOrder();
@@ -120,7 +120,7 @@ export class HashFields {
 
   /** Returns whether it was there. */
   delete(field: Uint8Array): boolean {
-    const key = scatteredKey(fieldTag, field);
+    const key = hashedKey(fieldTag, field);
     const record = this.#collection.get(key);
     if (record === undefined) {
       return false;
@@ -255,14 +255,14 @@ export class HashFields {
   }
 
   /**
-   * About `limit` fields from a cursor on, 0 for the first; see `scanScattered`. If these are all,
+   * About `limit` fields from a cursor on, 0 for the first; see `scanByHash`. If these are all,
    * they are in the order in which they came.
    */
   scan(cursor: number, limit: number): ScannedFields {
-    const { cursor: next, rows: found } = scanScattered(this.#collection, fieldTag, cursor, limit);
+    const { cursor: next, rows: found } = scanByHash(this.#collection, fieldTag, cursor, limit);
     const isOrdered = cursor === 0 && next === 0 && found.length <= orderedMax;
     const rows = isOrdered ? found.toSorted((a, b) => orderIn(a.value) - orderIn(b.value)) : found;
-    const fields = rows.map(({ key, value }) => this.#living(scatteredName(key), decode(value)));
+    const fields = rows.map(({ key, value }) => this.#living(hashedName(key), decode(value)));
     return { cursor: next, fields: fields.filter((field) => field !== undefined) };
   }
 
@@ -271,7 +271,7 @@ export class HashFields {
     if (limit <= sampledFields || this.#collection.id === 0) {
       return limit;
     }
-    const { rows } = scanScattered(this.#collection, fieldTag, cursor, sampledFields);
+    const { rows } = scanByHash(this.#collection, fieldTag, cursor, sampledFields);
     const sampleBytes = rows.reduce((sum, { value }) => sum + value.length, 1);
     const fitting = Math.floor((bytesMax * sampledFields) / sampleBytes);
     return Math.min(limit, Math.max(sampledFields, fitting));
@@ -300,7 +300,7 @@ export class HashFields {
 
   #at(rank: number): HashField | undefined {
     const key = this.#collection.keyAt(rank, fieldStart, fieldEnd) as Uint8Array;
-    return this.#living(scatteredName(key), decode(this.#collection.get(key) as Uint8Array));
+    return this.#living(hashedName(key), decode(this.#collection.get(key) as Uint8Array));
   }
 
   /** Removes up to `limit` fields whose deadline has passed; returns how many. */

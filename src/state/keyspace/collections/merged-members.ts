@@ -4,7 +4,7 @@
 import type { Steps } from "../../../base/index.ts";
 import { ByteRun, compareParts } from "../byte-run.ts";
 import type { TakePart } from "../data-store.ts";
-import { nameAt } from "./scattered.ts";
+import { nameAt } from "./hash-order.ts";
 import type { SetMembers } from "./set-members.ts";
 import type { Visit } from "./visit.ts";
 

@@ -21,9 +21,9 @@ import type { RowVisitor } from "../../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
 import type { CollectionRow } from "./collection-rows.ts";
 import { packedElementsMax } from "./packed-map.ts";
-import { elementKeys } from "./passing-keys.ts";
+import { elementKeys } from "./scratch-keys.ts";
 import { newRecord } from "../records.ts";
-import { memberTag, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
+import { memberTag, scanByHash, hashedKey, hashedName } from "./hash-order.ts";
 import type { Visit } from "./visit.ts";
 
 const scoreTag = 0x73;
@@ -127,12 +127,14 @@ function nameEdge(score: number, name: Uint8Array, isEnd: boolean): Uint8Array {
   return isEnd ? successor(key) : key;
 }
 
-/** What `add` writes. The rows `byName` stand in the order of `hashPrefix`, which is below 1,024. */
+/**
+ * What `add` writes. The rows `byName` stand in the order of `hashPrefix`, which is below 1,024.
+ */
 export function rowsOfScoredMember(
   member: Uint8Array,
   score: number,
 ): { byScore: CollectionRow; byName: CollectionRow; hashPrefix: number } {
-  const key = copyBytes(scatteredKey(memberTag, member));
+  const key = copyBytes(hashedKey(memberTag, member));
   const value = newBytes(8);
   writeScore(value, 0, score);
   return {
@@ -154,7 +156,7 @@ export class ScoredMembers {
   }
 
   scoreOf(member: Uint8Array): number | undefined {
-    const value = this.#collection.get(scatteredKey(memberTag, member));
+    const value = this.#collection.get(hashedKey(memberTag, member));
     return value === undefined ? undefined : readScore(value, 0);
   }
 
@@ -162,7 +164,7 @@ export class ScoredMembers {
   add(member: Uint8Array, score: number): void {
     const value = newRecord(8);
     writeScore(value, 0, score);
-    this.#collection.set(scatteredKey(memberTag, member), value);
+    this.#collection.set(hashedKey(memberTag, member), value);
     this.#collection.set(orderedKey(score, member), emptyBytes);
   }
 
@@ -212,7 +214,7 @@ export class ScoredMembers {
 
   /** `score` is the one that it has. */
   delete({ member, score }: ScoredMember): void {
-    this.#collection.delete(scatteredKey(memberTag, member));
+    this.#collection.delete(hashedKey(memberTag, member));
     this.#collection.delete(orderedKey(score, member));
   }
 
@@ -359,11 +361,11 @@ export class ScoredMembers {
     }
   }
 
-  /** About `limit` members from a cursor on, 0 for the first; see `scanScattered`. */
+  /** About `limit` members from a cursor on, 0 for the first; see `scanByHash`. */
   scan(cursor: number, limit: number): { cursor: number; members: readonly ScoredMember[] } {
-    const { cursor: next, rows } = scanScattered(this.#collection, memberTag, cursor, limit);
+    const { cursor: next, rows } = scanByHash(this.#collection, memberTag, cursor, limit);
     const members = rows.map(({ key, value }) => ({
-      member: scatteredName(key),
+      member: hashedName(key),
       score: readScore(value, 0),
     }));
     return { cursor: next, members };

@@ -4,7 +4,7 @@ import { compareBytes, copyBytes, emptyBytes } from "../../../base/index.ts";
 import type { Collection } from "./collection.ts";
 import type { CollectionRow } from "./collection-rows.ts";
 import type { TakePart } from "../data-store.ts";
-import { memberTag, nameAt, scanNames, scatteredKey, scatteredName } from "./scattered.ts";
+import { memberTag, nameAt, scanNames, hashedKey, hashedName } from "./hash-order.ts";
 import type { Visit } from "./visit.ts";
 
 export interface ScannedMembers {
@@ -15,7 +15,7 @@ export interface ScannedMembers {
 
 /** What `add` writes. */
 export function rowOfSetMember(member: Uint8Array): CollectionRow {
-  return [copyBytes(scatteredKey(memberTag, member)), emptyBytes];
+  return [copyBytes(hashedKey(memberTag, member)), emptyBytes];
 }
 
 export class SetMembers {
@@ -35,12 +35,12 @@ export class SetMembers {
   }
 
   has(member: Uint8Array): boolean {
-    return this.#collection.has(scatteredKey(memberTag, member));
+    return this.#collection.has(hashedKey(memberTag, member));
   }
 
   /** Returns whether it is new. */
   add(member: Uint8Array): boolean {
-    const key = scatteredKey(memberTag, member);
+    const key = hashedKey(memberTag, member);
     return !this.#collection.has(key) && this.#collection.set(key, emptyBytes);
   }
 
@@ -59,7 +59,7 @@ export class SetMembers {
   }
 
   #addNew(members: readonly Uint8Array[]): void {
-    members.forEach((member) => this.#collection.set(scatteredKey(memberTag, member), emptyBytes));
+    members.forEach((member) => this.#collection.set(hashedKey(memberTag, member), emptyBytes));
   }
 
   /** Announces the work of popping so many members one by one. */
@@ -75,16 +75,16 @@ export class SetMembers {
 
   /** Returns whether it was there. */
   delete(member: Uint8Array): boolean {
-    return this.#collection.delete(scatteredKey(memberTag, member));
+    return this.#collection.delete(hashedKey(memberTag, member));
   }
 
   /** The member of a rank below `size`, in the order of `all`. */
   at(rank: number): Uint8Array {
-    return scatteredName(this.#collection.keyAt(rank) as Uint8Array);
+    return hashedName(this.#collection.keyAt(rank) as Uint8Array);
   }
 
   all(): Uint8Array[] {
-    return this.keys().map(scatteredName);
+    return this.keys().map(hashedName);
   }
 
   /** Whether `visitOf` can be called. */
@@ -116,7 +116,7 @@ export class SetMembers {
   /** Iterates lazily over all members. */
   *walk(): Generator<Uint8Array, void, undefined> {
     for (const key of this.#collection.walkKeys()) {
-      yield scatteredName(key);
+      yield hashedName(key);
     }
   }
 
@@ -127,13 +127,13 @@ export class SetMembers {
   /** About `limit` members from a cursor on, 0 for the first; see `scanNames`. */
   scan(cursor: number, limit: number): ScannedMembers {
     const { cursor: next, keys } = scanNames(this.#collection, memberTag, cursor, limit);
-    return { cursor: next, members: keys.map(scatteredName) };
+    return { cursor: next, members: keys.map(hashedName) };
   }
 }
 
 /** What is in any of the sets, once. */
 export function unionOf(sets: readonly SetMembers[]): Uint8Array[] {
-  return mergedKeys(sets.map((set) => set.keys())).map(scatteredName);
+  return mergedKeys(sets.map((set) => set.keys())).map(hashedName);
 }
 
 /** Merges halves, so that a key is compared as often as the number of lists can be halved. */

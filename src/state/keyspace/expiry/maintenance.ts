@@ -23,7 +23,7 @@ import {
   spaceOfHead,
 } from "../records.ts";
 import { type RemovalBudget, removeWithin } from "./removal-budget.ts";
-import { marksSize } from "../strings/string-marks.ts";
+import { metadataSize } from "../strings/string-metadata.ts";
 import { Work } from "../work.ts";
 
 type Range = readonly [start: Uint8Array, end: Uint8Array];
@@ -223,7 +223,7 @@ function firstLeftover(reader: DataReader): Leftover | undefined {
 export function removeKey(reader: DataReader, writer: DataWriter, head: Uint8Array): number {
   const store = { reader, writer, isReadOnly: false, work: new Work(), nextId: noId };
   const entry = new KeyEntry(store, head, 0);
-  const isRead = marksSize(entry.marks) > 0 && entry.elementsId === 0;
+  const isRead = metadataSize(entry.metadata) > 0 && entry.elementsId === 0;
   const readBytes = isRead ? entry.textBytes : 0;
   entry.remove();
   entry.flush();

@@ -27,7 +27,7 @@ import {
   writeU64,
 } from "../../../base/index.ts";
 import type { Collection } from "../collections/collection.ts";
-import { elementKeys } from "../collections/passing-keys.ts";
+import { elementKeys } from "../collections/scratch-keys.ts";
 import type { StreamEntries } from "./stream-entries.ts";
 import {
   readStreamId,

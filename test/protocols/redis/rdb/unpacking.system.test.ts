@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
 import { concatBytes, utf8 } from "../../../../src/base/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { libraryMark } from "../../../../src/protocols/redis/rdb/libraries.ts";
+import { libraryOpcode } from "../../../../src/protocols/redis/rdb/libraries.ts";
 import { lengthBytes } from "../../../../src/protocols/redis/rdb/strings.ts";
 import { dumpOf, kinds, rdbValueBytes } from "../../../../src/protocols/redis/rdb/value.ts";
 import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
@@ -70,7 +70,7 @@ it("counts what RESTORE unpacks and does not store", () => {
 });
 
 it("refuses to uncompress a library of 500 MB", () => {
-  const dumped = dumpOf(concatBytes([Uint8Array.of(libraryMark), sevens(2_000_000)]), 10);
+  const dumped = dumpOf(concatBytes([Uint8Array.of(libraryOpcode), sevens(2_000_000)]), 10);
   expect(apply(new CommandWorld(), entryOf("function", "restore", dumped)).replies).toEqual([
     tooLarge,
   ]);
@@ -81,7 +81,7 @@ it("takes a length that no compressed string can reach for damage", () => {
   const dumped = (kind: number) => dumpOf(concatBytes([Uint8Array.of(kind), text]), 10);
   const replies = [
     entryOf("restore", "k", 0, dumped(kinds.string)),
-    entryOf("function", "restore", dumped(libraryMark)),
+    entryOf("function", "restore", dumped(libraryOpcode)),
   ].flatMap((entry) => apply(new CommandWorld(), entry).replies);
   expect(replies).toMatchObject([
     { message: "ERR Bad data format" },

@@ -4,7 +4,7 @@
 // to any of them.
 
 import { utf8 } from "../../../../base/index.ts";
-import { type Database, noMarks, scriptDatabase } from "../../../../state/keyspace/index.ts";
+import { type Database, noMetadata, scriptDatabase } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { latin1, optionOf } from "../arguments/arguments.ts";
 import {
@@ -77,8 +77,8 @@ function store(context: CommandContext, sha1: string, text: Uint8Array, isLoaded
     }
     stored.setString(key, text);
   }
-  if (isLoaded && stored.marksOf(key).flags !== loadedFlags) {
-    stored.setMarks(key, { ...noMarks, flags: loadedFlags });
+  if (isLoaded && stored.metadataOf(key).flags !== loadedFlags) {
+    stored.setMetadata(key, { ...noMetadata, flags: loadedFlags });
   }
 }
 
@@ -86,7 +86,9 @@ function forgetOne(stored: Database, random: () => number): void {
   const { keyCount } = stored;
   const sample = Array.from({ length: sampledScripts }, () =>
     stored.keyAt(Math.floor(random() * keyCount)),
-  ).filter((key) => key !== undefined && stored.marksOf(key).flags !== loadedFlags) as Uint8Array[];
+  ).filter(
+    (key) => key !== undefined && stored.metadataOf(key).flags !== loadedFlags,
+  ) as Uint8Array[];
   const [oldest] = sample.sort((a, b) => stored.revisionOf(a) - stored.revisionOf(b));
   if (oldest !== undefined) {
     stored.delete(oldest);

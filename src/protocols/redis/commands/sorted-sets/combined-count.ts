@@ -1,6 +1,6 @@
 // SINTERCARD and ZINTERCARD of large collections, for who only reads.
 
-import { isWorthReadingAll, SharedCount } from "../../../../state/keyspace/index.ts";
+import { isWorthReadingAll, IntersectionCount } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { CommandContext, Deferring } from "../command.ts";
 import { filterByLookups } from "./combined-long.ts";
@@ -45,7 +45,7 @@ function countMerged(deferring: Deferring, sources: Sources): Reply | undefined 
     return undefined;
   }
   const { elementsAtOnceMax } = deferring;
-  const shared = new SharedCount(collections, Math.ceil(smallest.size / elementsAtOnceMax));
+  const shared = new IntersectionCount(collections, Math.ceil(smallest.size / elementsAtOnceMax));
   const elementCount = sources.reduce((sum, { size }) => sum + size, 0);
   if (elementCount <= elementsAtOnceMax) {
     for (const visit of shared.visits()) {

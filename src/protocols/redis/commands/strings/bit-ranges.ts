@@ -1,7 +1,11 @@
 // Counts and searches ranges of bits in a string, which may have 512 MiB.
 
 import { onesOf } from "../../../../base/index.ts";
-import { type Database, pieceBytes, type StringPart } from "../../../../state/keyspace/index.ts";
+import {
+  type Database,
+  stringChunkBytes,
+  type StringPart,
+} from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { endOfRun, onesIn } from "./bit-runs.ts";
 import type { CommandContext } from "../command.ts";
@@ -12,7 +16,7 @@ export interface BitRange {
   readonly end: number;
 }
 
-const pieceBits = pieceBytes * 8;
+const pieceBits = stringChunkBytes * 8;
 /** Of a long read. */
 const stepBits = 1_024 * pieceBits;
 /** Few enough that their pieces may be read at once, however many are written. */
@@ -74,7 +78,7 @@ function isLong(
   range: BitRange,
 ): boolean {
   const piecesMax = deferring?.elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
-  return pieceCountOf(range) > piecesMax && database.storedPieceCount(key) > piecesMax;
+  return pieceCountOf(range) > piecesMax && database.storedChunkCount(key) > piecesMax;
 }
 
 function* stepsOf(range: BitRange, bits = stepBits): Iterable<BitRange> {
@@ -129,7 +133,7 @@ function findAtOnce(
   range: BitRange,
 ): number {
   const { database } = context;
-  if (bit === 1 && skipsHoles(range) && database.storedPieceCount(key) > 0) {
+  if (bit === 1 && skipsHoles(range) && database.storedChunkCount(key) > 0) {
     return findWrittenOne(database, key, range);
   }
   let searchedBytes = firstSearchedBytes;

@@ -1,7 +1,7 @@
 // Strings as rows of bits, the highest bit of a byte first.
 
 import { emptyBytes, greatestOf, totalLength } from "../../../../base/index.ts";
-import { type Database, pieceBytes, type Work } from "../../../../state/keyspace/index.ts";
+import { type Database, stringChunkBytes, type Work } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
   type Args,
@@ -154,15 +154,15 @@ function combineHuge(
   const isWithinFirst = operator === "DIFF" || operator === "ANDOR";
   for (const key of operator === "AND" ? [sparsest] : isWithinFirst ? keys.slice(0, 1) : keys) {
     for (const { offset, bytes } of database.writtenParts(key, 0, length)) {
-      for (let at = 0; at < bytes.length; at += pieceBytes) {
+      for (let at = 0; at < bytes.length; at += stringChunkBytes) {
         offsets.add(offset + at);
       }
     }
   }
   // All are made before any is written, since the target may be a source.
-  work.keep(offsets.size * keys.length, offsets.size * (pieceBytes + totalLength(keys)));
+  work.keep(offsets.size * keys.length, offsets.size * (stringChunkBytes + totalLength(keys)));
   const parts = Array.from(offsets, (offset) => {
-    const end = Math.min(length, offset + pieceBytes);
+    const end = Math.min(length, offset + stringChunkBytes);
     const sources = keys.map((key) => database.stringPart(key, offset, end));
     return { offset, bytes: combined(work, operator, sources, end - offset) };
   });

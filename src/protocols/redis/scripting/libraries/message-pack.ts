@@ -81,7 +81,7 @@ function packTop(lua: LuaState, output: ByteOutput, depth: number): void {
     output.byte(lua.booleanAt(-1) ? 0xc3 : 0xc2);
   } else if (type === luaTypes.number) {
     writeNumber(output, lua.numberAt(-1));
-  } else if (type === luaTypes.table && depth < depthMax && lua.hasRoomFor(4)) {
+  } else if (type === luaTypes.table && depth < depthMax && lua.checkStack(4)) {
     packTable(lua, output, depth);
   } else {
     output.byte(0xc0);
@@ -286,7 +286,7 @@ function unpackFrom(
   const unpacker = new Unpacker(lua, bytes, offset);
   let count = 0;
   while (unpacker.at < bytes.length && count < limit) {
-    if (!lua.hasRoomFor(4)) {
+    if (!lua.checkStack(4)) {
       throw new LuaError("too many values in input");
     }
     unpacker.value();

@@ -50,7 +50,7 @@ function startOf(lua: LuaState, callee: string, length: number): number {
 
 /** Pushes the captures, or the whole match where there are none. */
 function pushCaptures({ text, captures }: Matcher, lua: LuaState, at: number, end: number): number {
-  if (!lua.hasRoomFor(captures.length + 4)) {
+  if (!lua.checkStack(captures.length + 4)) {
     throw new LuaError("too many captures");
   }
   if (captures.length === 0) {

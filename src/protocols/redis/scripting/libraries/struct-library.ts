@@ -160,7 +160,7 @@ function unpack(lua: LuaState): number {
     const { kind, isLittleEndian } = item;
     let { size } = item;
     take(paddingOf(item, at));
-    if (!lua.hasRoomFor(4)) {
+    if (!lua.checkStack(4)) {
       throw new LuaError("too many results");
     }
     if (kind === "c" && size === 0) {

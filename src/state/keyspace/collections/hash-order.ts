@@ -6,7 +6,7 @@
 import { partOf, putBytes, readU32, successor, writeU32 } from "../../../base/index.ts";
 import type { ValueRow } from "../../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
-import { elementKeys } from "./passing-keys.ts";
+import { elementKeys } from "./scratch-keys.ts";
 import { hashOf } from "../records.ts";
 
 /** Of the members of sets and of sorted sets. */
@@ -20,7 +20,7 @@ const numberEnd = 2 ** 32;
  * The key of an element in its collection, valid until the next one is made. Tags keep other
  * records of the collection apart.
  */
-export function scatteredKey(tag: number, name: Uint8Array): Uint8Array {
+export function hashedKey(tag: number, name: Uint8Array): Uint8Array {
   const key = elementKeys.make(nameAt + name.length);
   key[0] = tag;
   writeU32(key, 1, hashOf(name) % numberEnd);
@@ -28,13 +28,13 @@ export function scatteredKey(tag: number, name: Uint8Array): Uint8Array {
   return key;
 }
 
-export function scatteredName(key: Uint8Array): Uint8Array {
+export function hashedName(key: Uint8Array): Uint8Array {
   return partOf(key, nameAt);
 }
 
 /** The same for a row. */
 export function nameOfRow(row: ValueRow): Uint8Array {
-  return row.keyFrom?.(nameAt) ?? scatteredName(row.key);
+  return row.keyFrom?.(nameAt) ?? hashedName(row.key);
 }
 
 function boundOf(tag: number, number: number): Uint8Array {
@@ -55,7 +55,7 @@ export function sliceBound(tag: number, slice: number, sliceCount: number): Uint
 export interface ScannedNames {
   /** The cursor of the next call; 0 at the end. */
   readonly cursor: number;
-  /** As stored; `scatteredName` gives the name. */
+  /** As stored; `hashedName` gives the name. */
   readonly keys: readonly Uint8Array[];
 }
 
@@ -87,7 +87,7 @@ export function scanNames(
 }
 
 /** The same with the values. */
-export function scanScattered(
+export function scanByHash(
   collection: Collection,
   tag: number,
   cursor: number,

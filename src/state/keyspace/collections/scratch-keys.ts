@@ -5,7 +5,7 @@
 const keyBytesMax = 256;
 
 /** A key is valid until the next one is made. All its bytes must be filled in. */
-export class PassingKeys {
+export class ScratchKeys {
   readonly #bytes = new Uint8Array(keyBytesMax);
   /** By their length. */
   readonly #keys: Uint8Array[] = [];
@@ -20,6 +20,6 @@ export class PassingKeys {
 }
 
 /** Keys within a collection. */
-export const elementKeys: PassingKeys = new PassingKeys();
+export const elementKeys: ScratchKeys = new ScratchKeys();
 /** Those of the records that the elements have. */
-export const recordKeys: PassingKeys = new PassingKeys();
+export const recordKeys: ScratchKeys = new ScratchKeys();

@@ -28,7 +28,7 @@ export function writeCas(bytes: Uint8Array, at: number, cas: Cas): void {
   }
 }
 
-export interface StringMarks {
+export interface StringMetadata {
   /** 32 bits that clients choose, and get back with the value. */
   readonly flags: number;
   /**
@@ -43,25 +43,25 @@ export interface StringMarks {
 }
 
 /** Of strings that have none. */
-export const noMarks: StringMarks = { flags: 0, cas: 0, isStale: false, isClaimed: false };
+export const noMetadata: StringMetadata = { flags: 0, cas: 0, isStale: false, isClaimed: false };
 
 const flagsBit = 1;
 const casBit = 2;
 const staleBit = 4;
 const claimedBit = 8;
 
-export function marksSize(marks: StringMarks): number {
-  if (marks === noMarks) {
+export function metadataSize(metadata: StringMetadata): number {
+  if (metadata === noMetadata) {
     return 0;
   }
-  const { flags, cas, isStale, isClaimed } = marks;
+  const { flags, cas, isStale, isClaimed } = metadata;
   const size = (flags === 0 ? 0 : 4) + (cas === 0 ? 0 : 8);
   return size > 0 || isStale || isClaimed ? size + 1 : 0;
 }
 
 /** It takes `metadataSize` bytes. */
-export function writeMarks(record: Uint8Array, start: number, marks: StringMarks): void {
-  const { flags, cas, isStale, isClaimed } = marks;
+export function writeMetadata(record: Uint8Array, start: number, metadata: StringMetadata): void {
+  const { flags, cas, isStale, isClaimed } = metadata;
   let at = start + 1;
   if (flags !== 0) {
     writeU32(record, at, flags);
@@ -77,7 +77,7 @@ export function writeMarks(record: Uint8Array, start: number, marks: StringMarks
     (isClaimed ? claimedBit : 0);
 }
 
-export function readMarks(record: Uint8Array, start: number): StringMarks {
+export function readMetadata(record: Uint8Array, start: number): StringMetadata {
   const bits = byteAt(record, start);
   const hasFlags = (bits & flagsBit) !== 0;
   return {

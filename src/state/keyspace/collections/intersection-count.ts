@@ -4,10 +4,10 @@
 import type { Collection } from "./collection.ts";
 import { ByteRun } from "../byte-run.ts";
 import type { TakePart } from "../data-store.ts";
-import { memberTag, sliceBound } from "./scattered.ts";
+import { memberTag, sliceBound } from "./hash-order.ts";
 import type { Visit } from "./visit.ts";
 
-export class SharedCount {
+export class IntersectionCount {
   /** So far. */
   count = 0;
   readonly #collections: readonly Collection[];

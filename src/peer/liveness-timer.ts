@@ -1,7 +1,7 @@
 // Detects a peer that has been silent for too long. It counts checks, not time: after a process
 // pause the timers run first, while what the peer has sent meanwhile is still unread.
 
-export class Silence {
+export class LivenessTimer {
   readonly #looksMax: number;
   #looks = 0;
 
@@ -15,7 +15,7 @@ export class Silence {
   }
 
   /** True if the peer has been silent for too long. */
-  look(): boolean {
+  hasExpired(): boolean {
     return ++this.#looks > this.#looksMax;
   }
 }

@@ -5,25 +5,25 @@ import { RdbFormatError } from "./rdb-reader.ts";
 import { Checksum } from "./checksum.ts";
 
 /** Fills `into` from its start; gives how many bytes there were, 0 at the end. */
-export type ReadPiece = (into: Uint8Array) => number;
+export type ReadChunk = (into: Uint8Array) => number;
 
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 /** Of one value as it is saved, which is held in memory. */
 const keptBytesMax = 2_000_000_000;
 
 /** The bytes of a file one after the other. */
-export class PieceReader {
-  readonly #read: ReadPiece;
-  readonly #piece = new Uint8Array(pieceBytes);
+export class ChunkReader {
+  readonly #read: ReadChunk;
+  readonly #chunk = new Uint8Array(chunkBytes);
   readonly #checksum = new Checksum();
   #at = 0;
   #end = 0;
-  /** What `keep` has copied of earlier pieces; undefined while it copies nothing. */
+  /** What `keep` has copied of earlier chunks; undefined while it copies nothing. */
   #kept: Uint8Array[] | undefined;
   #keptBytes = 0;
   #keptFrom = 0;
 
-  constructor(read: ReadPiece) {
+  constructor(read: ReadChunk) {
     this.#read = read;
   }
 
@@ -31,15 +31,15 @@ export class PieceReader {
     if (this.#at === this.#end) {
       this.#advance();
     }
-    return this.#piece[this.#at++] as number;
+    return this.#chunk[this.#at++] as number;
   }
 
   /** Undefined at the end. Nothing is read after it. */
   byteOrNone(): number | undefined {
     if (this.#at < this.#end) {
-      return this.#piece[this.#at];
+      return this.#chunk[this.#at];
     }
-    return this.#read(this.#piece) === 0 ? undefined : this.#piece[0];
+    return this.#read(this.#chunk) === 0 ? undefined : this.#chunk[0];
   }
 
   /** A few bytes. */
@@ -66,14 +66,14 @@ export class PieceReader {
     this.#keptFrom = this.#at;
     pass();
     this.#kept = undefined;
-    const last = this.#piece.subarray(this.#keptFrom, this.#at);
+    const last = this.#chunk.subarray(this.#keptFrom, this.#at);
     kept.push(last);
     return this.#keptBytes + last.length > keptBytesMax ? undefined : Buffer.concat(kept);
   }
 
   /** Of everything up to here. */
   checksum(): Uint8Array {
-    this.#checksum.update(this.#piece.subarray(0, this.#at));
+    this.#checksum.update(this.#chunk.subarray(0, this.#at));
     return this.#checksum.bytes;
   }
 
@@ -85,16 +85,16 @@ export class PieceReader {
     if (this.#keptBytes > keptBytesMax) {
       this.#kept.length = 0;
     } else {
-      this.#kept.push(this.#piece.slice(this.#keptFrom, this.#at));
+      this.#kept.push(this.#chunk.slice(this.#keptFrom, this.#at));
     }
   }
 
   #advance(): void {
     this.#copy();
-    this.#checksum.update(this.#piece.subarray(0, this.#end));
+    this.#checksum.update(this.#chunk.subarray(0, this.#end));
     this.#keptFrom = 0;
     this.#at = 0;
-    this.#end = this.#read(this.#piece);
+    this.#end = this.#read(this.#chunk);
     if (this.#end === 0) {
       throw new RdbFormatError("it ends too early");
     }

@@ -16,7 +16,7 @@ import {
 } from "./lua-layout.ts";
 
 /** A power of two. */
-const placesCount = 1024;
+const slotCount = 1024;
 /** Longer ones are mostly values. */
 const knownBytesMax = 64;
 /** Beyond so many bytes equal arguments share a copy: a call may have one string 8,000 times. */
@@ -27,15 +27,15 @@ interface KnownName {
   readonly text: string;
 }
 
-export class KnownStrings {
+export class StringCache {
   /** Of the strings that `wordsAt` has read last. */
   wordBytes = 0;
 
   /** The last string of each slot, which follows from Lua's hash of it. */
-  readonly #places: (Uint8Array | undefined)[] = Array.from({ length: placesCount });
+  readonly #slots: (Uint8Array | undefined)[] = Array.from({ length: slotCount });
 
   /** The same for names of commands, which other strings must not push out. */
-  readonly #names: (KnownName | undefined)[] = Array.from({ length: placesCount });
+  readonly #names: (KnownName | undefined)[] = Array.from({ length: slotCount });
 
   /** The bytes of the string at an address. */
   at(heap: LuaHeap, address: number): Uint8Array {
@@ -47,8 +47,8 @@ export class KnownStrings {
       long.set(memory.subarray(start, start + length));
       return long;
     }
-    const place = (words[(address + hashOffset) >> 2] as number) & (placesCount - 1);
-    const known = this.#places[place];
+    const place = (words[(address + hashOffset) >> 2] as number) & (slotCount - 1);
+    const known = this.#slots[place];
     if (known !== undefined && isAt(known, memory, start, length)) {
       return known;
     }
@@ -56,7 +56,7 @@ export class KnownStrings {
     for (let at = 0; at < length; at++) {
       copy[at] = memory[start + at] as number;
     }
-    this.#places[place] = copy;
+    this.#slots[place] = copy;
     return copy;
   }
 
@@ -104,7 +104,7 @@ export class KnownStrings {
   nameAt(heap: LuaHeap, address: number): string {
     const { words, bytes: memory } = heap;
     const length = lengthOf(heap, address);
-    const place = (words[(address + hashOffset) >> 2] as number) & (placesCount - 1);
+    const place = (words[(address + hashOffset) >> 2] as number) & (slotCount - 1);
     const known = this.#names[place];
     if (known !== undefined && isAt(known.bytes, memory, address + textOffset, length)) {
       return known.text;
