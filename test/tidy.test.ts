@@ -6,6 +6,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { importCycles } from "./tidy/cycles.ts";
 import {
   contracts,
   deterministicZone,
@@ -20,6 +21,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const linesPerFileMax = 500;
 const linesPerFunctionMax = 70;
 const columnsMax = 100;
+const filesPerFolderMax = 26;
 
 const src = readSources(root, "src", [".ts", ".cts"]);
 const others = ["test", "bench", "scripts", "cluster", "examples"]
@@ -99,6 +101,10 @@ describe("layers", () => {
     expect(imports).toBeGreaterThan(20);
   });
 
+  it("has no cycle of imports, nor one through types", () => {
+    expect(importCycles(src)).toEqual([]);
+  });
+
   it("keeps the deterministic zone pure", () => {
     const breaches: string[] = [];
     let files = 0;
@@ -142,6 +148,12 @@ describe("size", () => {
       });
     }
     expect(breaches).toEqual([]);
+  });
+
+  it(`keeps folders within ${filesPerFolderMax} files`, () => {
+    const folders = Map.groupBy(handWritten, ({ path }) => dirname(path));
+    const crowded = [...folders].filter(([, files]) => files.length > filesPerFolderMax);
+    expect(crowded.map(([folder, files]) => `${folder}: ${files.length} files`)).toEqual([]);
   });
 
   it(`keeps functions within ${linesPerFunctionMax} lines`, () => {
@@ -287,6 +299,14 @@ describe("the checks themselves", () => {
     expect(breach("src/protocols/etcd/a.ts", "../../node/index.ts")).toContain("points up");
     expect(breach("src/protocols/etcd/a.ts", "../../node/handle.ts", true)).toBeUndefined();
     expect(breach("src/ctl/get.ts", "../node/index.ts")).toContain("points up");
+  });
+
+  it("find a cycle that only types close", () => {
+    const files = [
+      { path: "src/a.ts", text: 'import { b } from "./inner/b.ts";' },
+      { path: "src/inner/b.ts", text: 'import type { A } from "../a.ts";' },
+    ];
+    expect(importCycles(files)).toEqual(["src/a.ts -> src/inner/b.ts -> src/a.ts"]);
   });
 
   it("look at code, not at comments and strings", () => {

@@ -6,15 +6,12 @@
 //   barriers.ts              gates, and groups that begin and end together
 //   cache.ts                 a local copy of a range
 //   config.ts, flags.ts      typed configuration and feature flags (both use cache.ts)
-//   discovery.ts             a list of the instances of a service; adapters/grpc-resolver.ts for
-//   grpc-js sessions.ts              web sessions; adapters/express-sessions.ts and
-//   adapters/fastify-sessions.ts queue.ts, topic.ts       work for one of many, messages for all
-//   (both use once-writer.ts) rate-limiter.ts          limits for all processes together;
-//   rate-limit-headers.ts for HTTP leaderboard.ts           members ordered by score
-//   adapters/keyv.ts, adapters/cache-manager.ts, adapters/unstorage.ts,
-//   adapters/express-rate-limit.ts
-//                            the store behind other packages' interfaces; entry points of their
-//                            own (adapters/store-of.ts is common to them)
+//   discovery.ts             a list of the instances of a service
+//   sessions.ts              web sessions
+//   queue.ts, topic.ts       work for one of many, messages for all (both use once-writer.ts)
+//   rate-limiter.ts          limits for all processes together; rate-limit-headers.ts for HTTP
+//   leaderboard.ts           members ordered by score
+//   adapters/                the store behind other packages' interfaces, such as Keyv's
 //
 // Rules:
 // - Recipes use only etcd's API, so they work with etcd as well. Where etcd's own packages have
