@@ -82,7 +82,7 @@ const binary = fc
 function sessionOf(isLoggedIn: boolean): Session {
   return {
     client: { isLoggedIn },
-    member: { admission: { memory: { buffered: new BufferedTotal() } } },
+    services: { admission: { memory: { buffered: new BufferedTotal() } } },
   } as unknown as Session;
 }
 

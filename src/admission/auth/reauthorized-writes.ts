@@ -1,5 +1,6 @@
 // Proposes a write again that was refused only because users or roles changed while it was under
-// way (auth/index.ts). etcd's clients retry by themselves; those of Redis and Memcached would fail.
+// way (state/auth/index.ts). etcd's clients retry by themselves; those of Redis and Memcached would
+// fail.
 
 import type { Caller } from "../../base/index.ts";
 import type { ErrorResult, NodeHandle } from "../../node/handle.ts";

@@ -19,6 +19,7 @@
 //   busy-poll.ts          polls for the next request of a single sequential client
 //   pipelined-socket.ts   reads ahead of clients that write a whole pipeline before they read
 //   write-coalescer.ts    coalesces the writes to several clients
+//   open-connections.ts   ends the connections of a front end in order
 //   close-socket.ts       ends a connection behind the last answer
 //
 // flow/ bounds the memory and the time that clients take:
@@ -66,6 +67,7 @@ export { availableMemoryBytes, budgets } from "./flow/budgets.ts";
 export { type BudgetOwner, ByteBudget, type Reservation } from "./flow/byte-budget.ts";
 export { ListenError } from "./listen.ts";
 export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
+export { OpenConnections } from "./open-connections.ts";
 export { Output } from "./output.ts";
 export { isLocalOrCertified, isLoopback, type PeerInfo, peerOf } from "./peer.ts";
 export { PipelinedSocket, readAheadBytesMin } from "./pipelined-socket.ts";

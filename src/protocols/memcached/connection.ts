@@ -48,7 +48,7 @@ export class Connection implements Holder, Sender {
   readonly #socket: Socket;
   readonly #watched: WatchedSocket;
   readonly #pipeline: PipelinedSocket;
-  readonly #member: MemcachedServices;
+  readonly #services: MemcachedServices;
   readonly #input = new Input();
   readonly #output = new Output();
   readonly #session: Session;
@@ -71,18 +71,18 @@ export class Connection implements Holder, Sender {
   /** Answers wait for the end of this tick. */
   #isFlushDue = false;
 
-  constructor(socket: Socket, member: MemcachedServices, watched: WatchedSocket) {
+  constructor(socket: Socket, services: MemcachedServices, watched: WatchedSocket) {
     this.#socket = socket;
     this.#watched = watched;
-    this.#pipeline = new PipelinedSocket(socket, watched, member.flowControl.input, this.#resume);
-    this.#throttle = new RequestThrottle(member.flowControl, this.#resume);
-    this.#member = member;
+    this.#pipeline = new PipelinedSocket(socket, watched, services.flowControl.input, this.#resume);
+    this.#throttle = new RequestThrottle(services.flowControl, this.#resume);
+    this.#services = services;
     this.share = new BufferedShare(watched.share.total);
-    this.#session = new Session(member, socket, () => this.end());
-    member.connectionCount++;
-    member.statistics.counts.total_connections++;
+    this.#session = new Session(services, socket, () => this.end());
+    services.connectionCount++;
+    services.statistics.counts.total_connections++;
     this.share.total.join(this);
-    member.flowControl.input.onChunk(socket, (chunk) => this.#read(chunk));
+    services.flowControl.input.onChunk(socket, (chunk) => this.#read(chunk));
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => {
@@ -114,7 +114,7 @@ export class Connection implements Holder, Sender {
     if (this.#isEnding) {
       return;
     }
-    this.#member.statistics.counts.bytes_read += chunk.length;
+    this.#services.statistics.counts.bytes_read += chunk.length;
     this.#nowMs = performance.now();
     this.paceMs = this.#nowMs;
     this.#input.feed(chunk, this.#throttle.isQueued);
@@ -122,12 +122,11 @@ export class Connection implements Holder, Sender {
     this.#work();
   }
 
-  /** Keeps the total of what clients make the member hold. Who is gone has left it for good. */
+  /** Updates this connection's share of the buffered total, unless it is closed. */
   #count(): void {
     const sizeBytes = this.#input.sizeBytes + (this.#delayed?.commands[0]?.value.length ?? 0);
-    const { bytes, total } = this.share;
-    if (!this.#socket.destroyed && (sizeBytes > total.smallBytesMax || bytes > 0)) {
-      this.share.set(sizeBytes);
+    if (!this.#socket.destroyed) {
+      this.share.setRequestBytes(sizeBytes);
     }
   }
 
@@ -145,7 +144,7 @@ export class Connection implements Holder, Sender {
       this.#isReservationUsed = true;
       if (!this.#isWaiting && this.#nowMs > untilMs) {
         this.#isWaiting = true;
-        this.#member.flowControl.input.giveWay(this.#continueWork);
+        this.#services.flowControl.input.giveWay(this.#continueWork);
       }
       if (this.#output.sizeBytes > writtenBytesMax) {
         this.flush();
@@ -154,7 +153,7 @@ export class Connection implements Holder, Sender {
     if (!this.#isWaiting) {
       if (this.#output.sizeBytes > 0 && !this.#isFlushDue) {
         this.#isFlushDue = true;
-        this.#member.flowControl.coalescer.add(this);
+        this.#services.flowControl.coalescer.add(this);
       }
       this.#finish();
     }
@@ -250,12 +249,12 @@ export class Connection implements Holder, Sender {
       return rateRetry;
     }
     const refusals = next.commands.map(() => tooManyRequests);
-    const { accessTimes } = this.#member;
+    const { accessTimes } = this.#services;
     return answerOnly((output) => next.answer(output, refusals, 0, accessTimes));
   }
 
   #execute(requests: readonly Request[], commands: readonly MemcachedCommand[]): void {
-    const { accessTimes, metrics, statistics } = this.#member;
+    const { accessTimes, metrics, statistics } = this.#services;
     const sinceMs = this.#nowMs;
     commands.forEach((command) => metrics.started(command));
     const running = this.#run(commands);
@@ -269,7 +268,7 @@ export class Connection implements Holder, Sender {
       commands.forEach((command, at) => {
         metrics.ended(command, answers[at] as Answer, elapsedMs);
       });
-      if (showsOutage(this.#member.admission.handle, elapsedMs)) {
+      if (showsOutage(this.#services.admission.handle, elapsedMs)) {
         // Clients look for another server when their connection closes. What they have sent since
         // is dropped: executed after the outage, it would overwrite what they write there.
         this.#isEnding ||= answers.some((answer) => answer instanceof Refusal);
@@ -300,7 +299,7 @@ export class Connection implements Holder, Sender {
       return [];
     }
     try {
-      return this.#member.executor.run(this.#session.client.caller, commands);
+      return this.#services.executor.run(this.#session.client.caller, commands);
     } catch (error) {
       if (!(error instanceof QuorateError)) {
         throw error;
@@ -334,7 +333,7 @@ export class Connection implements Holder, Sender {
   flush(): void {
     this.#isFlushDue = false;
     if (this.#output.sizeBytes > 0) {
-      this.#member.statistics.counts.bytes_written += this.#output.sizeBytes;
+      this.#services.statistics.counts.bytes_written += this.#output.sizeBytes;
       this.#pipeline.flush(this.#output);
     }
   }
@@ -344,6 +343,6 @@ export class Connection implements Holder, Sender {
     this.#throttle.release();
     this.share.total.leave(this);
     this.#session.isClosed = true;
-    this.#member.connectionCount--;
+    this.#services.connectionCount--;
   }
 }

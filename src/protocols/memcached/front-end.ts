@@ -3,19 +3,17 @@
 // of HTTP are written in capitals.
 
 import type { Socket } from "node:net";
-import type { FrontEnd, UnreadWatch } from "../../net/listener/index.ts";
+import { type FrontEnd, OpenConnections, type UnreadWatch } from "../../net/listener/index.ts";
 import { binaryMagic, Connection } from "./connection.ts";
 import { MemcachedServices, type MemcachedParts } from "./session/services.ts";
 
 export class MemcachedFrontEnd implements FrontEnd {
   readonly hasSilentClients = true;
-  readonly #member: MemcachedServices;
-  readonly #connections = new Set<Connection>();
-  #onEmpty: (() => void) | undefined;
-  #closing: Promise<void> | undefined;
+  readonly #services: MemcachedServices;
+  readonly #connections = new OpenConnections();
 
   constructor(parts: MemcachedParts) {
-    this.#member = new MemcachedServices(parts);
+    this.#services = new MemcachedServices(parts);
   }
 
   speaks([first = 0]: Uint8Array): boolean {
@@ -23,30 +21,12 @@ export class MemcachedFrontEnd implements FrontEnd {
   }
 
   accept(socket: Socket, unread: UnreadWatch): void {
-    const connection = new Connection(socket, this.#member, unread.watch(socket));
-    this.#connections.add(connection);
-    socket.once("close", () => {
-      this.#connections.delete(connection);
-      if (this.#connections.size === 0) {
-        this.#onEmpty?.();
-      }
-    });
+    const connection = new Connection(socket, this.#services, unread.watch(socket));
+    this.#connections.add(socket, connection);
   }
 
   /** Answers what is under way, and takes no further requests. */
   close(): Promise<void> {
-    this.#closing ??= this.#close();
-    return this.#closing;
-  }
-
-  async #close(): Promise<void> {
-    for (const connection of this.#connections) {
-      connection.end();
-    }
-    if (this.#connections.size > 0) {
-      await new Promise<void>((resolve) => {
-        this.#onEmpty = resolve;
-      });
-    }
+    return this.#connections.endAll();
   }
 }

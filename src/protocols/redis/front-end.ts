@@ -4,7 +4,12 @@
 // or with the inline command of a health check. On an address of its own it takes all.
 
 import type { Socket } from "node:net";
-import type { FrontEnd, PipelineFlowControl, UnreadWatch } from "../../net/listener/index.ts";
+import {
+  type FrontEnd,
+  OpenConnections,
+  type PipelineFlowControl,
+  type UnreadWatch,
+} from "../../net/listener/index.ts";
 import { clientQuestions } from "./admin/clients/other-clients.ts";
 import { answererOf } from "./admin/clients/other-members.ts";
 import { pauseQuestion } from "./admin/clients/pause-commands.ts";
@@ -41,8 +46,7 @@ export class RedisFrontEnd implements FrontEnd {
   readonly hasSilentClients = true;
   readonly #services: Context;
   readonly #flow: PipelineFlowControl;
-  readonly #connections = new Set<Connection>();
-  #onEmpty: (() => void) | undefined;
+  readonly #connections = new OpenConnections();
   #closing: Promise<void> | undefined;
 
   constructor(options: RedisOptions) {
@@ -59,15 +63,9 @@ export class RedisFrontEnd implements FrontEnd {
 
   accept(socket: Socket, unread: UnreadWatch): void {
     const connection = new Connection(socket, unread.watch(socket), this.#services, this.#flow);
-    this.#connections.add(connection);
+    this.#connections.add(socket, connection);
     this.#services.samples.start();
     this.#services.outage.start();
-    socket.once("close", () => {
-      this.#connections.delete(connection);
-      if (this.#connections.size === 0) {
-        this.#onEmpty?.();
-      }
-    });
   }
 
   /** Answers the pending requests, and takes no further ones. */
@@ -76,19 +74,13 @@ export class RedisFrontEnd implements FrontEnd {
     return this.#closing;
   }
 
-  async #close(): Promise<void> {
-    for (const connection of this.#connections) {
-      connection.end();
-    }
+  #close(): Promise<void> {
+    const allClosed = this.#connections.endAll();
     this.#services.subscriptions.stop();
     this.#services.failovers.stop();
     this.#services.samples.stop();
     this.#services.outage.stop();
     this.#services.executor.pause.stop();
-    if (this.#connections.size > 0) {
-      await new Promise<void>((resolve) => {
-        this.#onEmpty = resolve;
-      });
-    }
+    return allClosed;
   }
 }

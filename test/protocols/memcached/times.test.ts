@@ -22,7 +22,7 @@ test.each([
   input.feed(Buffer.from(Buffer.from(`${form.replace("TIME", "9223372036854775807")}\r\n`)));
   const session = {
     client: { isLoggedIn: true },
-    member: { admission: { memory: { buffered: new BufferedTotal() } } },
+    services: { admission: { memory: { buffered: new BufferedTotal() } } },
   } as Session;
   const [command] = (new TextParser(input).next(session) as Request).commands;
   expect(Math.max(command!.expirySeconds, command!.createdExpirySeconds)).toBe(9_007_199_254_740);

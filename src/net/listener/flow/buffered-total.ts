@@ -103,6 +103,15 @@ export class BufferedShare {
     this.total.add(bytes);
   }
 
+  /** As `set`, for buffered requests. False if they are too few to be worth counting. */
+  setRequestBytes(bytes: number): boolean {
+    const isCounted = bytes > this.total.smallBytesMax || this.#bytes > 0;
+    if (isCounted) {
+      this.set(bytes);
+    }
+    return isCounted;
+  }
+
   /** Counted anew. */
   set(bytes: number): void {
     this.add(bytes - this.#bytes);

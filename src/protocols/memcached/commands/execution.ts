@@ -1,5 +1,5 @@
-// The semantics of Memcached's commands. Every member executes them on the same state,
-// and all keys are strings of one database (`commonDatabase`).
+// The semantics of Memcached's commands. Every member executes them on the same state, and all keys
+// are strings of one database (`commonDatabase`).
 
 import { emptyBytes, fromUtf8, utf8 } from "../../../base/index.ts";
 import {

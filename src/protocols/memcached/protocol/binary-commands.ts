@@ -326,8 +326,8 @@ const stats: BinaryCommand = {
 
 const mechanisms = plain(
   (asked) =>
-    new Action(({ member }, output) => {
-      if (member.admission.handle.auth.enabled) {
+    new Action(({ services }, output) => {
+      if (services.admission.handle.auth.enabled) {
         writeAnswer(output, asked, statuses.success, { value: utf8("PLAIN") });
       } else {
         writeError(output, asked, statuses.unknownCommand);
@@ -342,7 +342,7 @@ const logIn: BinaryCommand = {
   hasValue: true,
   parse: (asked) =>
     new Action(async (session, output) => {
-      if (!session.member.admission.handle.auth.enabled) {
+      if (!session.services.admission.handle.auth.enabled) {
         writeError(output, asked, statuses.unknownCommand);
         return;
       }

@@ -77,7 +77,7 @@ export class BinaryParser implements Parser {
       }
       this.#header = header;
       this.#takesValue =
-        fits(header) && !session.member.admission.memory.buffered.refuses(header.bodyBytes);
+        fits(header) && !session.services.admission.memory.buffered.refuses(header.bodyBytes);
     }
     const header = this.#header;
     if (session.client.isDenied) {

@@ -1,5 +1,5 @@
-// The input buffer of one connection. What is unfinished is kept in one
-// buffer that grows, so that a value costs the same in however many pieces it arrives.
+// The input buffer of one connection. What is unfinished is kept in one buffer that grows, so that
+// a value costs the same in however many pieces it arrives.
 
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;

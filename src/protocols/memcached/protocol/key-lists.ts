@@ -26,13 +26,13 @@ function escaped(key: Uint8Array): string {
   );
 }
 
-function nowSeconds({ member }: Session): number {
-  return Math.floor(member.clock.wallMs() / 1_000);
+function nowSeconds({ services }: Session): number {
+  return Math.floor(services.clock.wallMs() / 1_000);
 }
 
 export const describeForMetadump: Describe = ({ key, item }, session) => {
   const now = nowSeconds(session);
-  const { agoSeconds, wasRead } = session.member.accessTimes.of(key);
+  const { agoSeconds, wasRead } = session.services.accessTimes.of(key);
   const { secondsLeft, cas, value } = item;
   return (
     `key=${escaped(key)} exp=${secondsLeft < 0 ? -1 : now + secondsLeft} la=${now - agoSeconds} ` +
@@ -56,7 +56,7 @@ export function listKeys(
     if (cursor === 0) {
       session.client.checkRate();
     }
-    const part = await session.member.executor.items(session.client.caller, cursor, partItems);
+    const part = await session.services.executor.items(session.client.caller, cursor, partItems);
     const items = part.items.slice(0, limit);
     for (const item of items) {
       output.bytes(Buffer.from(describe(item, session), "latin1"));

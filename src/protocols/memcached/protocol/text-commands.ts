@@ -60,10 +60,10 @@ export class PendingValue {
   }
 
   /** Said before the value has come, which is then dropped. */
-  refusalIn({ member }: Session): Request | Action | undefined {
+  refusalIn({ services }: Session): Request | Action | undefined {
     const target = this.#target;
     const fits = fitsItem(target?.key.length ?? 0, this.sizeBytes);
-    if (fits && !member.admission.memory.buffered.refuses(this.sizeBytes)) {
+    if (fits && !services.admission.memory.buffered.refuses(this.sizeBytes)) {
       return undefined;
     }
     if (!fits && target?.isDoubtful === true) {

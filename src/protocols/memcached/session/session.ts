@@ -6,23 +6,23 @@ import { isLocalOrCertified, peerOf } from "../../../net/listener/index.ts";
 import type { MemcachedServices } from "./services.ts";
 
 export class Session {
-  readonly member: MemcachedServices;
+  readonly services: MemcachedServices;
   readonly client: ConnectedClient;
   /** Ends the connection after the answer that is due. */
   readonly end: () => void;
   isClosed = false;
 
-  constructor(member: MemcachedServices, socket: Socket, end: () => void) {
+  constructor(services: MemcachedServices, socket: Socket, end: () => void) {
     const { address, certificateCommonName: certificateName } = peerOf(socket);
     const origin = { address, certificateName, isLocalOrCertified: isLocalOrCertified(socket) };
-    this.member = member;
-    this.client = new ConnectedClient(member.admission, origin);
+    this.services = services;
+    this.client = new ConnectedClient(services.admission, origin);
     this.end = end;
   }
 
   /** Rejects with QuorateError. */
   async logIn(name: string, password: string): Promise<void> {
-    const { admission, statistics } = this.member;
+    const { admission, statistics } = this.services;
     const { address } = this.client;
     const isWanted = (): boolean => !this.isClosed;
     statistics.counts.auth_cmds++;

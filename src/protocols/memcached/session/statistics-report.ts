@@ -11,9 +11,9 @@ import { version } from "./version.ts";
 
 export type Fields = readonly (readonly [name: string, value: string | number])[];
 
-async function general({ member }: Session): Promise<Fields> {
-  const { clock, executor, connectionCount, sinceMs, statistics: counted } = member;
-  const { limits } = member.admission.handle.dataQuota;
+async function general({ services }: Session): Promise<Fields> {
+  const { clock, executor, connectionCount, sinceMs, statistics: counted } = services;
+  const { limits } = services.admission.handle.dataQuota;
   const usage = process.resourceUsage();
   const items = await executor.count();
   return [
@@ -24,9 +24,9 @@ async function general({ member }: Session): Promise<Fields> {
     ["pointer_size", 64],
     ["rusage_user", (usage.userCPUTime / 1e6).toFixed(6)],
     ["rusage_system", (usage.systemCPUTime / 1e6).toFixed(6)],
-    ["max_connections", member.connections.max],
+    ["max_connections", services.connections.max],
     ["curr_connections", connectionCount],
-    ["rejected_connections", member.connections.refused()],
+    ["rejected_connections", services.connections.refused()],
     ["connection_structures", connectionCount],
     ...Object.entries(counted.counts),
     ["limit_maxbytes", limits.bytesMax],
@@ -37,14 +37,14 @@ async function general({ member }: Session): Promise<Fields> {
     ["curr_items", items],
     ["expired_unfetched", 0],
     ["evicted_unfetched", 0],
-    ["evictions", member.admission.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
+    ["evictions", services.admission.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
     ["reclaimed", 0],
   ];
 }
 
 /** Memory is not divided by sizes, so that all keys count as one of Memcached's slab classes. */
-async function items({ member }: Session): Promise<Fields> {
-  const { executor, statistics: counted } = member;
+async function items({ services }: Session): Promise<Fields> {
+  const { executor, statistics: counted } = services;
   const number = await executor.count();
   const fields: Fields = [
     ["number", number],
@@ -55,7 +55,7 @@ async function items({ member }: Session): Promise<Fields> {
     ["age_warm", 0],
     ["age", 0],
     ["mem_requested", executor.sizeInUseBytes],
-    ["evicted", member.admission.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
+    ["evicted", services.admission.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
     ["evicted_nonzero", 0],
     ["evicted_time", 0],
     ["outofmemory", counted.counts.store_no_memory],
@@ -71,8 +71,8 @@ async function items({ member }: Session): Promise<Fields> {
   return number === 0 ? [] : fields.map(([name, value]) => [`items:1:${name}`, value]);
 }
 
-async function slabs({ member }: Session): Promise<Fields> {
-  const { executor, statistics: counted } = member;
+async function slabs({ services }: Session): Promise<Fields> {
+  const { executor, statistics: counted } = services;
   const number = await executor.count();
   const { get_hits, cmd_set, delete_hits, incr_hits, decr_hits, cas_hits, cas_badval, touch_hits } =
     counted.counts;
@@ -102,25 +102,25 @@ async function slabs({ member }: Session): Promise<Fields> {
   ];
 }
 
-function settings({ member }: Session): Fields {
-  const { limits } = member.admission.handle.dataQuota;
+function settings({ services }: Session): Fields {
+  const { limits } = services.admission.handle.dataQuota;
   return [
     ["maxbytes", limits.bytesMax],
-    ["maxconns", member.connections.max],
+    ["maxconns", services.connections.max],
     ["tcpport", 0],
     ["udpport", 0],
     ["verbosity", 0],
     ["evictions", limits.evictionPolicy === "noeviction" ? "off" : "on"],
     ["cas_enabled", "yes"],
-    ["auth_enabled_sasl", member.admission.handle.auth.enabled ? "yes" : "no"],
+    ["auth_enabled_sasl", services.admission.handle.auth.enabled ? "yes" : "no"],
     ["item_size_max", itemBytesMax],
     ["flush_enabled", "yes"],
   ];
 }
 
-function detail({ member, client: { caller } }: Session, argument: string): string {
-  const { byPrefix } = member.statistics;
-  const { auth } = member.admission.handle;
+function detail({ services, client: { caller } }: Session, argument: string): string {
+  const { byPrefix } = services.statistics;
+  const { auth } = services.admission.handle;
   switch (argument) {
     case "on":
     case "off":
@@ -155,7 +155,7 @@ export async function statistics(
     case "sizes":
       return [["sizes_status", "disabled"]];
     case "reset":
-      session.member.statistics.reset();
+      session.services.statistics.reset();
       return "RESET";
     default:
       return "ERROR";

@@ -184,13 +184,10 @@ export class Connection implements Link, Holder {
 
   /** Charges the buffered requests to the member's budget, unless the connection has left it. */
   #accountMemory(): void {
-    const { heldBytes } = this.#requests;
-    const { bytes, total } = this.share;
-    if (!this.#socket.destroyed && (heldBytes > total.smallBytesMax || bytes > 0)) {
-      this.share.set(heldBytes);
-      if (this.refuses(this.#requests.unfinishedBytes)) {
-        this.#requests.dropRequest();
-      }
+    const isCounted =
+      !this.#socket.destroyed && this.share.setRequestBytes(this.#requests.heldBytes);
+    if (isCounted && this.refuses(this.#requests.unfinishedBytes)) {
+      this.#requests.dropRequest();
     }
   }
 
