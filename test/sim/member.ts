@@ -13,7 +13,7 @@ import {
 } from "../../src/base/index.ts";
 import { type NodeConfig, type NodeStatus, openState, QuorateNode } from "../../src/node/index.ts";
 import { memcachedTransaction } from "../../src/protocols/memcached/index.ts";
-import { redisTransactionWith } from "../../src/protocols/redis/commands/transaction.ts";
+import { redisTransactionWith } from "../../src/protocols/redis/commands/execution/transaction.ts";
 import { scriptRuntimeWith } from "../../src/protocols/redis/operation.ts";
 import type { Operation } from "../../src/state/apply/index.ts";
 import type { Store } from "../../src/state/mvcc/contract.ts";

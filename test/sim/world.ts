@@ -77,7 +77,7 @@ export class World {
     const founders = this.#founders();
     const ids = founders.map(({ id }) => id).sort(compareIds);
     this.clusterId = deriveClusterId(ids);
-    this.#around = this.#surroundings();
+    this.#around = this.#environment();
     this.members = this.#found(founders);
     this.ledger = new Ledger(
       () => this.members,
@@ -319,7 +319,7 @@ export class World {
     return member;
   }
 
-  #surroundings(): MemberSurroundings {
+  #environment(): MemberSurroundings {
     return {
       scheduler: this.scheduler,
       network: this.network,

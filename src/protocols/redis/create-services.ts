@@ -8,7 +8,7 @@ import { AclLog } from "./acl/acl-log.ts";
 import { DenialRecorder } from "./admin/acl/denials.ts";
 import type { Listener } from "./admin/cluster/client-routes.ts";
 import { Topology } from "./admin/cluster/cluster-view.ts";
-import { FailoverNews } from "./admin/cluster/failover-news.ts";
+import { FailoverNotifier } from "./admin/cluster/failover-notifier.ts";
 import { MemberListeners } from "./admin/cluster/member-listeners.ts";
 import type { Context } from "./admin/command.ts";
 import { createCommandTable, waitingCommands } from "./admin/commands.ts";
@@ -81,7 +81,7 @@ export function createServices(options: RedisOptions): Context {
     commands,
     outage,
     topology,
-    failovers: new FailoverNews(node, topology, clock),
+    failovers: new FailoverNotifier(node, topology, clock),
     settings,
     recorder: new CommandRecorder({
       clock,

@@ -2,8 +2,8 @@
 
 import { sessionCommands } from "./admin/commands.ts";
 import type { ScriptRuntime } from "./commands/command.ts";
-import type { ScriptEngine } from "./commands/scripts/script-engine.ts";
-import { redisTransactionWith } from "./commands/transaction.ts";
+import type { ScriptEngine } from "./commands/scripts/engine.ts";
+import { redisTransactionWith } from "./commands/execution/transaction.ts";
 import { luaEngine } from "./scripting/engine.ts";
 
 export function scriptRuntimeWith(engine: ScriptEngine = luaEngine): ScriptRuntime {

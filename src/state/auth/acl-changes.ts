@@ -1,5 +1,5 @@
 // Applies ACL SETUSER to a user. Its modifiers arrive validated and normalized
-// (acl/acl-modifiers.ts); what the rules permit is known to commands/acl.ts.
+// (acl/acl-modifiers.ts); what the rules permit is known to permissions/acl.ts.
 
 import type { AclChange, AclSelector, AclUser } from "../../wire/index.ts";
 

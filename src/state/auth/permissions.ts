@@ -17,7 +17,7 @@ export interface Permissions {
 }
 
 /**
- * All that Redis clients reach (redis/commands/rights.ts). Their front end checks the user's rules.
+ * All that Redis clients reach (permissions/roles.ts). Their front end checks the user's rules.
  */
 const ofRedis = unionOf(
   ["redis", "redis-channel"].map((space) => intervalOf(utf8(`${space}/`), utf8(`${space}0`))),

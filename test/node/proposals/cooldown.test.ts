@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { nobody } from "../../../src/base/index.ts";
-import { Execution } from "../../../src/protocols/redis/commands/execution.ts";
+import { Execution } from "../../../src/protocols/redis/commands/execution/execution.ts";
 import { commandOf, RedisCluster } from "../../protocols/redis/support/redis-cluster.ts";
 import type { SimProcess } from "../../sim/process.ts";
 

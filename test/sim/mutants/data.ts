@@ -29,7 +29,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "transaction-in-parts",
     bug: "others have their turn in the middle of a transaction that stands in a pipeline",
-    file: "src/protocols/redis/commands/run-commands.ts",
+    file: "src/protocols/redis/commands/execution/run-commands.ts",
     find: "joined?.has(at) === true",
     replace: "joined?.has(-1) === true",
   },
@@ -43,7 +43,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "guess-kept",
     bug: "a script that has run on a guess is sent again, but not rolled back",
-    file: "src/protocols/redis/commands/transaction.ts",
+    file: "src/protocols/redis/commands/execution/transaction.ts",
     find: "parts.rollBack();",
     replace: "keySpace.flush();",
   },
@@ -66,7 +66,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "draft-overwrites",
     bug: "a large result replaces what was written to its target while it was made",
-    file: "src/protocols/redis/commands/collections/drafts.ts",
+    file: "src/protocols/redis/commands/keys/staging.ts",
     find: ".${database.revisionOf(target)}`;",
     replace: "`;",
     flags: ["--redis"],

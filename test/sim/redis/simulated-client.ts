@@ -14,7 +14,7 @@ import type { QuorateNode } from "../../../src/node/index.ts";
 import { BlockedClients } from "../../../src/protocols/redis/blocking/blocked-clients.ts";
 import type { Wait } from "../../../src/protocols/redis/commands/command.ts";
 import { tooLarge } from "../../../src/protocols/redis/commands/limits.ts";
-import type { ScriptEngine } from "../../../src/protocols/redis/commands/scripts/script-engine.ts";
+import type { ScriptEngine } from "../../../src/protocols/redis/commands/scripts/engine.ts";
 import { retryInChunks, type Run } from "../../../src/protocols/redis/executor/chunked/calls.ts";
 import { LargeResults } from "../../../src/protocols/redis/executor/chunked/large-results.ts";
 import { LookupRecorder } from "../../../src/protocols/redis/executor/lookup-recorder.ts";

@@ -3,9 +3,9 @@
 
 import { hash } from "node:crypto";
 import { totalLength } from "../../../base/index.ts";
-import { hasAclSubcommands } from "../commands/acl.ts";
+import { hasAclSubcommands } from "../commands/permissions/acl.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
-import { missingCommands } from "../commands/missing-commands.ts";
+import { missingCommands } from "../commands/permissions/missing-commands.ts";
 import { allCategories, type CommandSpec } from "../commands/spec.ts";
 import { ErrorReply } from "../resp/reply.ts";
 

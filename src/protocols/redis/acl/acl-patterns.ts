@@ -4,7 +4,7 @@
 import { compareBytes, emptyBytes, equalBytes, prefixEnd } from "../../../base/index.ts";
 import { type Permission, PermissionType } from "../../../wire/index.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
-import { rangeOfChannel, rangeOfKey } from "../commands/rights.ts";
+import { rangeOfChannel, rangeOfKey } from "../commands/permissions/roles.ts";
 
 const keySigns: Readonly<Record<number, string>> = {
   [PermissionType.READ]: "%R~",

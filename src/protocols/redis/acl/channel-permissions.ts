@@ -3,7 +3,7 @@
 
 import { prefixEnd } from "../../../base/index.ts";
 import type { KeyRange } from "../../../node/handle.ts";
-import { rangeOfChannel } from "../commands/rights.ts";
+import { rangeOfChannel } from "../commands/permissions/roles.ts";
 import type { SubscriptionKind } from "../executor/contract.ts";
 
 /** What ends the literal prefix: a star, `?`, `[` or a backslash. */

@@ -7,8 +7,8 @@ import {
   ConnectedClient,
 } from "../../../admission/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import { Acl, aclOf } from "../commands/acl.ts";
-import { rangeOfKey } from "../commands/rights.ts";
+import { Acl, aclOf } from "../commands/permissions/acl.ts";
+import { rangeOfKey } from "../commands/permissions/roles.ts";
 import type { CommandSpec } from "../commands/spec.ts";
 import type { Checked, SubscriptionKind } from "../executor/contract.ts";
 import { rangeOfSubscription } from "./channel-permissions.ts";
@@ -69,7 +69,7 @@ export class ClientAccess extends ConnectedClient {
     const { auth } = this.#node;
     const { isLoggedIn, acl } = this;
     if (acl !== undefined) {
-      return acl.missingRight(command, args) === undefined;
+      return acl.missingPermission(command, args) === undefined;
     }
     return !auth.enabled || (isLoggedIn && auth.checkRoot(this.caller) === undefined);
   }
@@ -78,7 +78,7 @@ export class ClientAccess extends ConnectedClient {
     const { auth } = this.#node;
     const { isLoggedIn, acl } = this;
     if (acl !== undefined || !auth.enabled || !isLoggedIn) {
-      return acl?.mayHear(name, kind === "patterns") ?? !auth.enabled;
+      return acl?.maySubscribe(name, kind === "patterns") ?? !auth.enabled;
     }
     const { key, rangeEnd } = rangeOfSubscription(kind, name);
     return auth.checkRead(this.caller, key, rangeEnd) === undefined;

@@ -1,4 +1,4 @@
-// Changes of the cluster that Redis clients ask for.
+// Proposes a change of users or settings on behalf of a Redis client.
 
 import type { ReauthorizedWrites } from "../../../admission/index.ts";
 import { type Caller, utf8 } from "../../../base/index.ts";

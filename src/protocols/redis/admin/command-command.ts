@@ -1,4 +1,4 @@
-// COMMAND: what commands there are. Clients ask which arguments are keys.
+// COMMAND: describes the commands from their definitions. Clients ask it which arguments are keys.
 
 import { utf8 } from "../../../base/index.ts";
 import { lowerCase, optionOf, syntaxError } from "../commands/arguments/arguments.ts";

@@ -22,7 +22,7 @@ import type { Session } from "../session/session.ts";
 import type { Services } from "./services.ts";
 
 interface Behavior extends Pick<ConnectionCommandSpec, "inScript" | "scriptArgsMax"> {
-  /** Redis queues it after MULTI, and answers this error when its turn comes. */
+  /** Redis queues it after MULTI, and answers this error at EXEC. */
   readonly refusalInTransaction?: string;
   /**
    * For a "report" that also changes something with some options, and must not be left out then.

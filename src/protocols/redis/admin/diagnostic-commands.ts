@@ -1,4 +1,4 @@
-// MEMORY and DEBUG: as much as tools and test suites ask for. Figures of the member are under
+// MEMORY and DEBUG, as far as tools and test suites use them. The member's own figures are under
 // /metrics.
 
 import { afterAtLeast, emptyBytes, fromUtf8, ownValue, utf8 } from "../../../base/index.ts";
@@ -54,7 +54,7 @@ function usage(
 function usageInScript(client: ScriptClient, [key = emptyBytes, ...options]: Args): Reply {
   // The call of TYPE checks the permission for the key.
   const type = options.length === 1 ? new ErrorReply(syntaxError) : client.call("type", [key]);
-  const database = () => client.surroundings.keySpace.database(client.databaseIndex);
+  const database = () => client.environment.keySpace.database(client.databaseIndex);
   return type instanceof ErrorReply ? type : usageOf(database(), key, parseSamples(options));
 }
 

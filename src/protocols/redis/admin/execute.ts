@@ -1,5 +1,5 @@
-// Executes a command on the connection or the member. A fault in its code is an error reply.
-// If it ended the member, a client that sends the command again would end the others too.
+// Executes a command on the connection or the member, and turns a bug in it into an error reply. If
+// that ended the member, a client that sends the command again would end the others too.
 
 import { AssertionError, InternalError, QuorateError, StorageError } from "../../../base/index.ts";
 import { type Context, notPermitted, type SessionCommand } from "./command.ts";
@@ -7,7 +7,7 @@ import type { Answer } from "../resp/answer.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import type { Session } from "../session/session.ts";
 
-/** Answers, and doubts about the disk or the state, which do stop the member. */
+/** Error replies, and doubts about the disk or the state, which do stop the member. */
 const passedOn = [ErrorReply, QuorateError, InternalError, StorageError, AssertionError];
 
 export function executeOnSession(
@@ -16,7 +16,7 @@ export function executeOnSession(
   args: readonly Uint8Array[],
   context: Context,
 ): Answer | Promise<Answer> {
-  // The right may have ended while the command waited, as in a transaction.
+  // The permission may have been revoked while the command waited, as in a transaction.
   if (command.flags.includes("admin") && !session.access.mayAdminister(command, args)) {
     throw notPermitted(session, command.name);
   }

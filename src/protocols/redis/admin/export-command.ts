@@ -1,4 +1,4 @@
-// EXPORT, which Redis does not have: the data of one moment as an RDB file, piece by piece.
+// EXPORT, which Redis does not have: returns a snapshot of the data as an RDB file, in chunks.
 
 import { emptyBytes } from "../../../base/index.ts";
 import { syntaxError } from "../commands/arguments/arguments.ts";

@@ -1,4 +1,4 @@
-// INFO: figures that clients look for when they connect, and that dashboards show.
+// INFO: the figures that clients look for when they connect, and that dashboards show.
 
 import { totalmem } from "node:os";
 import { databasesMax, scriptDatabase } from "../../../state/keyspace/index.ts";
@@ -49,7 +49,7 @@ const clients: Section = ({ blocked, clients: connected, executor, instance, tra
   ];
 };
 
-/** What is used is the data, for which the limit is; the process has only caches in memory. */
+/** "Used memory" is the size of the data, which the quota limits. The process holds only caches. */
 const memory: Section = async ({ executor, node, samples }, { caller }) => {
   const countScripts = { databaseIndex: scriptDatabase, name: "dbsize", args: [] };
   const [scripts] = await executor.commands.run(caller, [countScripts]);
@@ -211,7 +211,7 @@ const latencyStatistics: Section = ({ settings, statistics }) => {
     });
 };
 
-/** Shown only to those who ask for them, or for all. */
+/** Shown only when asked for by name, or with "all". */
 const onRequest = new Set(["Commandstats", "Latencystats"]);
 
 /** In the order in which they are shown. */

@@ -1,4 +1,4 @@
-// LATENCY: when commands were slow, and how long each kind takes.
+// LATENCY: reports latency spikes, and a histogram for each command.
 
 import { fromUtf8, utf8 } from "../../../base/index.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.ts";

@@ -10,19 +10,15 @@ import {
   publishingCommands,
   usesShardChannels,
 } from "../commands/publishing.ts";
-import {
-  notAllowed,
-  unknownCommand,
-  wrongArityInScript,
-} from "../commands/scripts/script-errors.ts";
+import { notAllowed, unknownCommand, wrongArityInScript } from "../commands/scripts/errors.ts";
 import {
   askChannels,
   askCounts,
   askPatternCount,
   askReceivers,
   tooManyPatterns,
-} from "../commands/scripts/script-queries.ts";
-import { writeInReadOnlyScript } from "../commands/scripts/script-runner.ts";
+} from "../commands/scripts/queries.ts";
+import { writeInReadOnlyScript } from "../commands/scripts/runner.ts";
 import { fitsArity, type Metadata } from "../commands/spec.ts";
 import type { DataCommand, SubscriptionKind } from "../executor/contract.ts";
 import { checkPatternLength } from "../glob.ts";
@@ -30,7 +26,7 @@ import type { Subscriptions } from "../pubsub/subscriptions.ts";
 import { type Answer, Pushes } from "../resp/answer.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import type { Session } from "../session/session.ts";
-import { isFailoverChannel } from "./cluster/failover-news.ts";
+import { isFailoverChannel } from "./cluster/failover-notifier.ts";
 import {
   defineSessionCommands,
   type SessionCommand,
@@ -162,15 +158,15 @@ function publish(logged: Command): SessionCommandDefinition {
     channels: { use: "publish", kind: isSharded ? "shardChannels" : "channels" },
     keys: isSharded ? "not_key" : [],
     flags: ["pubsub", "loading", "stale", "fast"],
-    inScript({ surroundings, isReadOnly }, args, usesReply) {
+    inScript({ environment, isReadOnly }, args, usesReply) {
       if (isReadOnly) {
         return writeInReadOnlyScript;
       }
-      const message = publishAmongCommands(surroundings, args, isSharded);
+      const message = publishAmongCommands(environment, args, isSharded);
       // Asking for the count would cost a second log entry.
       return usesReply
-        ? (surroundings.receiversOf(message) ??
-            askReceivers(surroundings, message.channel, isSharded))
+        ? (environment.receiversOf(message) ??
+            askReceivers(environment, message.channel, isSharded))
         : 0;
     },
     // Only EXEC calls it, behind a change of subscriptions. Otherwise it is a data command.
@@ -211,7 +207,7 @@ function listing(kind: SubscriptionKind, name: string): SessionCommand["execute"
 }
 
 function pubsubInScript(client: ScriptClient, args: Args, usesReply: boolean): Reply {
-  const container = client.surroundings.connectionCommandOf("pubsub");
+  const container = client.environment.connectionCommandOf("pubsub");
   const subcommand = container?.subcommands?.get(optionOf(args[0]));
   if (subcommand?.inScript === undefined) {
     return subcommand === undefined ? unknownCommand : notAllowed;
@@ -241,7 +237,7 @@ export const pubsubCommands: readonly SessionCommand[] = defineSessionCommands("
       {
         name: "channels",
         arity: -2,
-        inScript: ({ surroundings }, args) => askChannels(surroundings, "channels", args),
+        inScript: ({ environment }, args) => askChannels(environment, "channels", args),
         usage: "[<pattern>]",
         doc: "Return the channels that have subscribers.",
         execute: listing("channels", "CHANNELS"),
@@ -249,7 +245,7 @@ export const pubsubCommands: readonly SessionCommand[] = defineSessionCommands("
       {
         name: "numsub",
         arity: -2,
-        inScript: ({ surroundings }, args) => askCounts(surroundings, "numsub", args),
+        inScript: ({ environment }, args) => askCounts(environment, "numsub", args),
         usage: "[<channel> ...]",
         doc: "Return how many subscribers each channel has, patterns aside.",
         execute: counts("channels"),
@@ -257,7 +253,7 @@ export const pubsubCommands: readonly SessionCommand[] = defineSessionCommands("
       {
         name: "numpat",
         arity: 2,
-        inScript: ({ surroundings }) => askPatternCount(surroundings),
+        inScript: ({ environment }) => askPatternCount(environment),
         doc: "Return how many patterns have subscribers.",
         execute: (_session, _args, { subscriptions }) =>
           subscriptions.distinctNameCount("patterns"),
@@ -265,7 +261,7 @@ export const pubsubCommands: readonly SessionCommand[] = defineSessionCommands("
       {
         name: "shardchannels",
         arity: -2,
-        inScript: ({ surroundings }, args) => askChannels(surroundings, "shardchannels", args),
+        inScript: ({ environment }, args) => askChannels(environment, "shardchannels", args),
         usage: "[<pattern>]",
         doc: "Return the shard channels that have subscribers.",
         execute: listing("shardChannels", "SHARDCHANNELS"),
@@ -273,7 +269,7 @@ export const pubsubCommands: readonly SessionCommand[] = defineSessionCommands("
       {
         name: "shardnumsub",
         arity: -2,
-        inScript: ({ surroundings }, args) => askCounts(surroundings, "shardnumsub", args),
+        inScript: ({ environment }, args) => askCounts(environment, "shardnumsub", args),
         usage: "[<channel> ...]",
         doc: "Return how many subscribers each shard channel has.",
         execute: counts("shardChannels"),

@@ -1,5 +1,5 @@
-// SCRIPT DEBUG. There is no debugger, but to say so is not enough: `redis-cli --ldb` ignores the
-// error and sends its script, whose user counts on the changes being taken back.
+// SCRIPT DEBUG. There is no debugger, but an error is not enough: `redis-cli --ldb` ignores it and
+// sends its script, whose user counts on the changes being rolled back.
 
 import { optionOf } from "../commands/arguments/arguments.ts";
 import { scriptContainer } from "../commands/scripts/scripts.ts";

@@ -1,10 +1,11 @@
-// Commands about the member: its settings, its clock, and durability, which needs no commands here.
+// Commands about the member: CONFIG, INFO, TIME, MONITOR, and those for persistence and
+// replication, which have nothing to do here.
 
 import { fromUtf8, QuorateError, utf8 } from "../../../base/index.ts";
 import { toUnixMs } from "../../../state/keyspace/index.ts";
 import { type Args, optionOf, syntaxError } from "../commands/arguments/arguments.ts";
 import type { ScriptClient } from "../commands/command.ts";
-import { infoInScript } from "../commands/scripts/script-queries.ts";
+import { infoInScript } from "../commands/scripts/queries.ts";
 import type { Answer } from "../resp/answer.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.ts";
 import type { Session } from "../session/session.ts";
@@ -124,7 +125,7 @@ function time(
 }
 
 /** By the clock of the state, which is the same on all members. */
-function timeInScript({ surroundings: { keySpace, nowMs } }: ScriptClient): Reply {
+function timeInScript({ environment: { keySpace, nowMs } }: ScriptClient): Reply {
   const unixMs = toUnixMs(keySpace, nowMs);
   return [utf8(String(Math.floor(unixMs / 1_000))), utf8(String((unixMs % 1_000) * 1_000))];
 }
@@ -138,7 +139,7 @@ const ownReplication = "ERR members replicate by themselves: see quoratectl memb
 /** Mostly it is `redis-cli --rdb` that asks. */
 const noReplicas = `${ownReplication}. An RDB file is made by quoratectl export --redis`;
 
-/** What Redis can be told over the wire, and a member cannot. */
+/** Commands that Redis has and a member refuses, each with what to do instead. */
 const refusals = [
   ["shutdown", "ERR a member is stopped by its process: send it SIGTERM"],
   ["replicaof", ownReplication],

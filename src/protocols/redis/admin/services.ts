@@ -18,7 +18,7 @@ import type { Statistics } from "../statistics/statistics.ts";
 import type { Tracking } from "../tracking/tracking.ts";
 import type { Monitors } from "../session/monitors.ts";
 import type { Topology } from "./cluster/cluster-view.ts";
-import type { FailoverNews } from "./cluster/failover-news.ts";
+import type { FailoverNotifier } from "./cluster/failover-notifier.ts";
 import type { Settings } from "./config/settings.ts";
 import type { Samples } from "../statistics/samples.ts";
 
@@ -36,7 +36,7 @@ export interface Services {
   readonly monitors: Monitors;
   readonly outage: Outage;
   readonly topology: Topology;
-  readonly failovers: FailoverNews;
+  readonly failovers: FailoverNotifier;
   readonly settings: Settings;
   readonly recorder: CommandRecorder;
   readonly statistics: Statistics;

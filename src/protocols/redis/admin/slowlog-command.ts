@@ -1,4 +1,4 @@
-// SLOWLOG: the last commands that took long.
+// SLOWLOG: lists the latest slow commands.
 
 import { parseCount } from "../commands/arguments/arguments.ts";
 import { ErrorReply } from "../resp/reply.ts";

@@ -1,9 +1,9 @@
-// MULTI, EXEC, DISCARD, WATCH and UNWATCH. Commands on data are executed in one step of the log,
-// and messages published in it; all others are executed when it is done, and not if it is aborted.
+// MULTI, EXEC, DISCARD, WATCH and UNWATCH. The commands on data and the messages of a transaction
+// take effect in one log entry. All others are executed after that, and not if it is aborted.
 
 import { keysAt } from "../commands/key-specs.ts";
 import { isPublishing, publishingCommandOf, usesShardChannels } from "../commands/publishing.ts";
-import type { CalledLine } from "../commands/scripts/called-commands.ts";
+import type { CallRecord } from "../commands/scripts/called-commands.ts";
 import { calledCommand } from "../commands/spec.ts";
 import { errorReplyOf } from "../errors.ts";
 import { estimatedCostOf } from "../executor/command-cost.ts";
@@ -24,7 +24,7 @@ type Parts = Pick<
 
 /** Of the commands that are not on data. In memory they take up to fifteen times as much. */
 const sessionRepliesBytesMax = 32 * 1024 * 1024;
-/** For which those hold the member at once. What they wait for does not count. */
+/** How long those may run without yielding. The time for which they wait does not count. */
 const sessionCommandsMsMax = 2_000;
 
 /** For reports beyond these limits. What has an effect is never left out. */
@@ -126,7 +126,7 @@ function endTransaction(session: Session, monitors: Monitors): QueuedCommands {
 interface Plan {
   readonly onData: readonly DataCommand[];
   /** All commands, for MONITOR. */
-  readonly lines: readonly CalledLine[];
+  readonly lines: readonly CallRecord[];
   /** The answers that are known of the other commands. */
   readonly chosen: Map<object, Answer>;
   readonly published: ReadonlyMap<QueuedCommand, Published>;
@@ -139,7 +139,7 @@ async function planOf(
   recorder: CommandRecorder,
 ): Promise<Plan> {
   const onData: DataCommand[] = [];
-  const lines: CalledLine[] = [];
+  const lines: CallRecord[] = [];
   const chosen = new Map<object, Answer>();
   const published = messagesOf(session, transaction);
   for (const queued of transaction.commands) {

@@ -19,10 +19,10 @@
 // times out meanwhile, what the attempt pops is put back (returned-elements.ts).
 
 import { afterAtLeast, type Clock, PassingMap, system } from "../../../base/index.ts";
-import { isNothing, type TurnReply } from "../commands/blocking/turns.ts";
-import type { Line, LineNews, LineState } from "../commands/blocking/waiting-lines.ts";
+import { isNothing, type AttemptReply } from "../commands/blocking/attempts.ts";
+import type { QueueId, WaitQueueChanges, QueueState } from "../commands/blocking/wait-queues.ts";
 import type { Wait } from "../commands/command.ts";
-import { wrongType } from "../commands/execution.ts";
+import { wrongType } from "../commands/execution/execution.ts";
 import type { Pause } from "../executor/pause.ts";
 import { errorReplyOf } from "../errors.ts";
 import type {
@@ -246,7 +246,7 @@ export class BlockedClients {
     }
   }
 
-  #onChanges({ events, lines: queueChanges }: Changes): void {
+  #onChanges({ events, queueChanges }: Changes): void {
     const touched = new Set<LocalQueue<Waiter>>();
     for (const { eventClass, event, databaseIndex, key } of events) {
       if (irrelevantEvents.has(event)) {
@@ -278,7 +278,7 @@ export class BlockedClients {
     this.#serve(touched);
   }
 
-  #onQueueChanges({ changed, passed }: LineNews, touched: Set<LocalQueue<Waiter>>): void {
+  #onQueueChanges({ changed, passed }: WaitQueueChanges, touched: Set<LocalQueue<Waiter>>): void {
     for (const member of passed) {
       this.#forgetFirst(member).forEach((queue) => touched.add(queue));
       if (member === this.#log.memberStart) {
@@ -287,14 +287,14 @@ export class BlockedClients {
     }
     for (const state of changed) {
       const queue = this.#queues.find(state);
-      const { first, turns } = state;
+      const { first, readyCount } = state;
       if (queue !== undefined) {
         queue.first = first;
         queue.nextTicket = state.nextTicket;
-        queue.readyCount = turns;
+        queue.readyCount = readyCount;
         queue.available = state.available;
         touched.add(queue);
-      } else if (turns > 0 && first?.member === this.#log.memberStart) {
+      } else if (readyCount > 0 && first?.member === this.#log.memberStart) {
         // The log gave a ticket to a client that had already gone.
         this.#log.leave([{ ...state, ticket: first.ticket }]);
       }
@@ -373,7 +373,7 @@ export class BlockedClients {
   /**
    * Skips the first client of a queue, which is another member's, if it does not take its element.
    */
-  async #watch(queue: LocalQueue<Waiter>, first: NonNullable<LineState["first"]>): Promise<void> {
+  async #watch(queue: LocalQueue<Waiter>, first: NonNullable<QueueState["first"]>): Promise<void> {
     const isStuck = (): boolean => queue.readyCount > 0 && queue.first?.ticket === first.ticket;
     const time = (): Promise<void> =>
       new Promise((resolve) => void this.#clock.after(graceMs, resolve));
@@ -409,7 +409,7 @@ export class BlockedClients {
     waiter.claimTimer?.cancel();
     const reply = await this.#run(waiter, { ticket, ...command });
     if (Array.isArray(reply)) {
-      const [answer, nextTicket, retryMs] = reply as unknown as TurnReply;
+      const [answer, nextTicket, retryMs] = reply as unknown as AttemptReply;
       this.#setTicket(waiter, nextTicket);
       if (retryMs !== undefined) {
         waiter.claimTimer = afterAtLeast(this.#clock, retryMs, () => this.#onClaimDue(waiter));
@@ -491,6 +491,6 @@ export class BlockedClients {
   }
 }
 
-function queueIdOf({ databaseIndex, key, purpose = "" }: LocalQueue<Waiter>): Line {
+function queueIdOf({ databaseIndex, key, purpose = "" }: LocalQueue<Waiter>): QueueId {
   return { databaseIndex, key, purpose };
 }

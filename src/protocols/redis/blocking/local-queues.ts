@@ -4,7 +4,7 @@ import { PassingMap, PassingSet } from "../../../base/index.ts";
 import { NameMap } from "../name-map.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
 import type { Wait } from "../commands/command.ts";
-import { type Line, type LineState, purposeOf } from "../commands/blocking/waiting-lines.ts";
+import { type QueueId, type QueueState, purposeOf } from "../commands/blocking/wait-queues.ts";
 
 interface QueuedWaiter {
   readonly wait: Wait;
@@ -26,8 +26,8 @@ export class LocalQueue<Waiter extends QueuedWaiter> {
   /** The elements in the key at the last change of the replicated queue. */
   available = 0;
   /** The first client of all members; undefined while that is unknown. */
-  first: LineState["first"];
-  nextTicket: LineState["nextTicket"];
+  first: QueueState["first"];
+  nextTicket: QueueState["nextTicket"];
   /** The first client is another member's, and its grace period is running. */
   isWatched = false;
   /**
@@ -155,7 +155,7 @@ export class LocalQueues<Waiter extends QueuedWaiter> {
     }
   }
 
-  find({ databaseIndex, key, purpose }: Line): LocalQueue<Waiter> | undefined {
+  find({ databaseIndex, key, purpose }: QueueId): LocalQueue<Waiter> | undefined {
     return this.#queues.get(nameOf(databaseIndex, key))?.get(purpose);
   }
 

@@ -11,7 +11,7 @@
 import { system, utf8 } from "../../../base/index.ts";
 import { anyHash, discardOf, hashOf } from "../../../state/keyspace/index.ts";
 import { latin1 } from "../commands/arguments/arguments.ts";
-import type { Popped } from "../commands/blocking/turns.ts";
+import type { Popped } from "../commands/blocking/attempts.ts";
 import { loggedCommands } from "../commands/index.ts";
 import { errorReplyOf } from "../errors.ts";
 import type { Changes, CommandRunner, DataCommand, WaitQueueLog } from "../executor/contract.ts";

@@ -1,7 +1,7 @@
-// CLIENT PAUSE in the replicated state, so that it holds on all members (executor/pause.ts).
+// Keeps CLIENT PAUSE in the replicated state, so that it holds on all members.
 //
-// Each pause and each end of one has the next number. An entry of the log names the last one that
-// its member has heeded, and its commands are executed only if that is still the last.
+// Each pause and each end of one has the next number. A log entry names the last one that its
+// member has seen, and its commands are executed only if that is still the last.
 
 import { release03Level, utf8 } from "../../../base/index.ts";
 import { type KeySpace, transientDatabase } from "../../../state/keyspace/index.ts";

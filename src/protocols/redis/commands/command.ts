@@ -15,8 +15,8 @@ import { type Args, latin1, optionOf } from "./arguments/arguments.ts";
 import type { KeyFlags } from "./key-specs.ts";
 import type { CalledCommands } from "./scripts/called-commands.ts";
 import type { MemberQueries } from "./scripts/member-queries.ts";
-import type { ScriptEngine } from "./scripts/script-engine.ts";
-import type { ScriptLoads } from "./scripts/script-loads.ts";
+import type { ScriptEngine } from "./scripts/engine.ts";
+import type { ScriptLoads } from "./scripts/load-costs.ts";
 import {
   type CommandGroup,
   type CommandSpec,
@@ -41,7 +41,8 @@ export interface CommandContext {
   readonly databaseIndex: number;
   readonly keySpace: KeySpace;
   /**
-   * Has the keys, elements and bytes that were used. A command that does more with them adds that.
+   * Counts the keys, elements and bytes that were used. A command that does more with them adds
+   * that.
    */
   readonly work: Work;
   /** By the clock of the state, as all stored times. Clients use Unix time (expiry/clock.ts). */
@@ -56,8 +57,8 @@ export interface CommandContext {
   /** That of the cluster in reads too, for a reply that clients may take to another member. */
   readonly clusterLevel: number;
   /**
-   * A key was changed: subscribers of keyspace events hear of it, and clients that wait for the
-   * key. To be called once the command has succeeded, for each key and event as Redis does.
+   * Reports a changed key to subscribers of keyspace events and to blocked clients. To be called
+   * once the command has succeeded, for each key and event as Redis does.
    */
   readonly notify: Notify;
   /** Whether a script has called the command. */
@@ -65,7 +66,7 @@ export interface CommandContext {
   /** Undefined where the reply must be made at once: in scripts, and in the log. */
   readonly deferring: Deferring | undefined;
   /** For scripts, whose commands belong to the same transaction. */
-  readonly scripts: ScriptSurroundings;
+  readonly scripts: ScriptEnvironment;
 }
 
 /** `databaseIndex` is that of the selected database unless told. */
@@ -76,7 +77,7 @@ export type Notify = (
   databaseIndex?: number,
 ) => void;
 
-/** How a client waits when its command has found nothing. */
+/** How a client blocks when its command has found nothing. */
 export interface Wait {
   /** Milliseconds; Infinity for no limit. */
   readonly timeoutMs: number;
@@ -87,28 +88,31 @@ export interface Wait {
   /** How many elements the command takes at most; 1 unless told. */
   readonly wanted?: number;
   /**
-   * For a command on a list that takes `wanted` elements or none. Its clients stand in a line for
+   * For a command on a list that takes `wanted` elements or none. Its clients have a wait queue for
    * that number, where they hold up nobody who would take fewer.
    */
   readonly isExact?: boolean;
   /**
    * For entries that are given to one consumer of a group: the group, one character for each byte
-   * of its name. Its clients stand in a line of their own. Without it, every client gets all
-   * entries of a stream.
+   * of its name. Each group has its own wait queue. Without it, every client gets all entries of a
+   * stream.
    */
   readonly consumerGroup?: string | undefined;
   /** For a consumer that also takes pending entries: for how long they must have been idle. */
   readonly idleMsMin?: number | undefined;
-  /** The arguments for another try on some of the keys. */
+  /** The arguments for another attempt on some of the keys. */
   readonly argsFor: (keys: readonly Uint8Array[]) => readonly Uint8Array[];
-  /** Where arguments mean "from now on": commands that tell what is now, and the wait by that. */
+  /**
+   * For arguments such as "$" that mean "from now on": the commands that resolve them, and the wait
+   * that follows from their replies.
+   */
   readonly fromNow?: {
     readonly questions: readonly (readonly [name: string, ...args: Uint8Array[]])[];
     readonly fixed: (replies: readonly Reply[]) => Wait;
   };
 }
 
-/** What a copy has of its original beside the rows, as `Collection` and `Database` tell it. */
+/** The metadata that COPY takes over beside the rows, as `Collection` and `Database` have it. */
 export interface Copied {
   readonly deadlineMs: number;
   readonly dueMs: number;
@@ -129,33 +133,33 @@ export interface StoredResult {
   readonly copied?: Copied;
 }
 
-/** The data as it was when a command was executed. */
-export interface Moment {
+/** A snapshot of the data at the time when a command was executed. */
+export interface ReadSnapshot {
   readonly pinned: PinnedReader;
-  /** Executes another command in one step. Throws its error. */
+  /** Executes another command as one chunk. Throws its error. */
   run(name: string, args: readonly Uint8Array[]): ReadSteps<Reply>;
   /**
-   * Takes a step. `read` may be called several times, and must change nothing. Keys that it opens
-   * count as used if they are `"other"` than those of the command.
+   * Reads one chunk. `read` may be called several times, and must change nothing. Keys that it
+   * opens count as used if they are `"other"` than those of the command.
    */
   read<T>(keys: "own" | "other", read: (context: CommandContext) => T): ReadSteps<T>;
-  /** Counts towards the bound of the command, which holds from the next pause on. */
+  /** Counts towards the command's limit of work, which is checked between chunks. */
   readonly work: Work;
 }
 
 export interface LongRead {
   readonly elementCount: number;
-  steps(moment: Moment): ReadSteps<Reply>;
+  chunks(snapshot: ReadSnapshot): ReadSteps<Reply>;
 }
 
 export interface Deferring {
-  /** A command that looks at no more is executed in one step. */
+  /** A command that looks at no more elements is executed at once. */
   readonly elementsAtOnceMax: number;
   /** Returns a placeholder. The command returns it, and the result of `read` replaces it. */
   defer(read: LongRead): Reply;
 }
 
-export type KeyRights = Pick<PermissionChecker, "read" | "write">;
+export type KeyPermissions = Pick<PermissionChecker, "read" | "write">;
 
 /** The rules of a user of ACL SETUSER. */
 export interface ScriptAcl {
@@ -167,7 +171,7 @@ export interface ScriptAcl {
 }
 
 /** What scripts share with the commands before and after them. */
-export interface ScriptSurroundings {
+export interface ScriptEnvironment {
   readonly engine: ScriptEngine;
   readonly loads: ScriptLoads;
   readonly keySpace: KeySpace;
@@ -175,25 +179,25 @@ export interface ScriptSurroundings {
   readonly random: () => number;
   readonly work: Work;
   /** Of the caller; undefined where everything is permitted. */
-  readonly permissions: KeyRights | undefined;
+  readonly permissions: KeyPermissions | undefined;
   /** Takes the place of `permissions`. */
   readonly acl: ScriptAcl | undefined;
-  /** Of those that all members know. */
+  /** A command on data, if all members know it. */
   commandOf(name: string): Command | undefined;
   connectionCommandOf(name: string): ConnectionCommandSpec | undefined;
   /** The quota is reached: scripts do not add to the data, unless their flags allow it. */
   readonly isFull: boolean;
   /** The cluster has fewer followers than demanded: scripts do not write. */
   readonly lacksFollowers: boolean;
-  /** Takes note of what scripts call. */
+  /** Records what scripts call. */
   readonly called: CalledCommands;
   publish(message: RedisMessage): void;
-  /** Takes the texts that a read would have stored, by their SHA-1. */
+  /** Collects the scripts that a read would have stored, by their SHA-1. */
   readonly unknownScripts: Map<string, Uint8Array>;
   readonly queries: MemberQueries;
-  /** As the member of the client has counted them unasked; undefined if it has not. */
+  /** As the client's member has counted them in advance; undefined if it has not. */
   receiversOf(message: RedisMessage): number | undefined;
-  /** Hears how many steps each script, or loading a library, has taken. */
+  /** Adds the work of a script, or of loading a library. */
   took(steps: number): void;
   runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply;
 }
@@ -353,7 +357,7 @@ function costOfCount(count: Uint8Array | undefined): number {
 
 /** What a script has in place of a connection. */
 export interface ScriptClient {
-  readonly surroundings: ScriptSurroundings;
+  readonly environment: ScriptEnvironment;
   readonly isReadOnly: boolean;
   databaseIndex: number;
   /** Calls a command on data, which needs no ACL rule. */

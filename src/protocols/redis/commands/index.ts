@@ -1,9 +1,13 @@
-// All commands on data, by name.
+// The table of all commands on data, and their definitions at each feature level.
 
 import { release03Level } from "../../../base/index.ts";
-import { returnCommands } from "./blocking/returns.ts";
+import { returnCommands } from "./blocking/put-back.ts";
 import { clientPauseCommand } from "./client-pause.ts";
-import { addToDraftCommand, dropDraftCommand, storeDraftCommand } from "./collections/drafts.ts";
+import {
+  addToStagingKeyCommand,
+  dropStagingKeyCommand,
+  storeStagingKeyCommand,
+} from "./keys/staging.ts";
 import type { Command } from "./command.ts";
 import { geoCommands } from "./geo/geo.ts";
 import { geoSearchCommands } from "./geo/search-commands.ts";
@@ -16,7 +20,7 @@ import { keyCommands } from "./keys/keys.ts";
 import { listingCommands } from "./keys/listing.ts";
 import { objectCommand } from "./keys/object.ts";
 import { restoreCommands } from "./keys/restore.ts";
-import { sortCommands } from "./keys/sort.ts";
+import { sortCommands } from "./sort/sort.ts";
 import { blockingListCommands } from "./lists/blocking.ts";
 import { listCommands } from "./lists/lists.ts";
 import { listMoveCommands } from "./lists/moves.ts";
@@ -32,7 +36,7 @@ import { blockingSortedSetCommands } from "./sorted-sets/blocking.ts";
 import { rangeCommands } from "./sorted-sets/by-range.ts";
 import { combiningCommands } from "./sorted-sets/combined.ts";
 import { sortedSetMoveCommands } from "./sorted-sets/moves.ts";
-import { sampleCommands } from "./sorted-sets/sample.ts";
+import { sampleCommands } from "./sorted-sets/pops.ts";
 import { sortedSetCommands } from "./sorted-sets/sorted-sets.ts";
 import { groupChunkCommands } from "./streams/chunked.ts";
 import { groupCommand } from "./streams/groups.ts";
@@ -43,9 +47,9 @@ import { readCommands } from "./streams/read.ts";
 import { releaseCommand } from "./streams/redelivery.ts";
 import { referenceCommands } from "./streams/references.ts";
 import { streamCommands } from "./streams/streams.ts";
-import { bitfieldCommands } from "./strings/bitfield.ts";
-import { bitmapCommands } from "./strings/bitmaps.ts";
-import { boundedCounterCommand } from "./strings/bounded.ts";
+import { bitfieldCommands } from "./bitmaps/bitfield.ts";
+import { bitmapCommands } from "./bitmaps/bitmaps.ts";
+import { boundedCounterCommand } from "./strings/increx.ts";
 import { conditionalStringCommands } from "./strings/conditional.ts";
 import { lcsCommand } from "./strings/lcs.ts";
 import { getCommand, stringCommands } from "./strings/strings.ts";
@@ -62,7 +66,13 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     [streamCommands, readCommands, groupCommand, groupChunkCommands, pendingCommands],
     [referenceCommands, infoCommand, releaseCommand, settingsCommand],
     [keyCommands, expiryCommands, listingCommands, objectCommand, sortCommands],
-    [dumpCommand, restoreCommands, addToDraftCommand, storeDraftCommand, dropDraftCommand],
+    [
+      dumpCommand,
+      restoreCommands,
+      addToStagingKeyCommand,
+      storeStagingKeyCommand,
+      dropStagingKeyCommand,
+    ],
     [scriptCommands, functionCommands, publishingCommands, returnCommands, clientPauseCommand],
   ]
     .flat(2)
@@ -82,7 +92,7 @@ export function loggedCommandAt(level: number, name: string): Command | undefine
   return earlier ?? loggedCommands.get(name);
 }
 
-/** What scripts find: only what all members know. */
+/** For scripts, which may call only what all members know. */
 export function commandAt(level: number, name: string): Command | undefined {
   const command = commands.has(name) ? loggedCommandAt(level, name) : undefined;
   return level >= (command?.featureLevel ?? 0) ? command : undefined;

@@ -1,6 +1,6 @@
-// Commands that read so much that they do it in steps (docs/decisions/large-commands.md). They find
-// their key and check their arguments as usual, and leave the rest for later. All of it sees the
-// data of the moment at which they were executed.
+// Helpers for commands that read so much that they do it in chunks (docs/decisions/long-reads.md).
+// They find their key and check their arguments as usual, and defer the rest, which reads a
+// snapshot of the time of their execution.
 
 import { copyBytes, finish, type Steps } from "../../../base/index.ts";
 import type { Visit } from "../../../state/keyspace/index.ts";
@@ -8,17 +8,17 @@ import type { ReadSteps } from "../../../state/mvcc/contract.ts";
 import { appendReply } from "../resp/append-reply.ts";
 import { BulkStrings } from "../resp/bulk-strings.ts";
 import { DoubleReply, type Reply } from "../resp/reply.ts";
-import type { Command, CommandContext, Moment } from "./command.ts";
+import type { Command, CommandContext, ReadSnapshot } from "./command.ts";
 
-/** Keys or elements that a command names, in one step. */
-const sliceArgumentsMax = 1_024;
-/** Elements in memory that are worked on in one step. */
-const stepElements = 4_096;
-const stepBytes = 2 * 1024 * 1024;
+/** Arguments that one chunk takes. */
+const chunkArgumentsMax = 1_024;
+/** Elements in memory that one chunk works on. */
+const chunkElements = 4_096;
+const chunkBytes = 2 * 1024 * 1024;
 const copiedBytesMax = 1_024;
 
 /**
- * Makes the visits, at once if they are short and else in steps. `reply` is what they fill, or a
+ * Runs the visits, at once if they are short and else in chunks. `reply` is what they fill, or a
  * function that makes the reply of what they have found.
  */
 export function filledBy(
@@ -34,7 +34,7 @@ export function filledBy(
   }
   return deferring.defer({
     elementCount,
-    *steps({ pinned }) {
+    *chunks({ pinned }) {
       for (const visit of visits) {
         yield* visit.inSteps(pinned);
       }
@@ -43,9 +43,9 @@ export function filledBy(
   });
 }
 
-/** Makes the visit, and goes on with `after` behind each step, until that returns true. */
+/** Runs the visit, and calls `after` behind each chunk, until that returns true. */
 export function* visitUntil(
-  { pinned }: Moment,
+  { pinned }: ReadSnapshot,
   visit: Visit,
   after: () => ReadSteps<boolean> | boolean,
 ): ReadSteps<boolean> {
@@ -60,9 +60,9 @@ export function* visitUntil(
 }
 
 /** `take` returns how many bytes it has copied, if they may be many. */
-export function* forEachInSteps(count: number, take: Take): Steps<void> {
+export function* forEachInChunks(count: number, take: Take): Steps<void> {
   for (let done = 0; done < count;) {
-    done = takeSome(done, Math.min(count, done + stepElements), take);
+    done = takeSome(done, Math.min(count, done + chunkElements), take);
     yield;
   }
 }
@@ -72,29 +72,29 @@ type Take = (index: number) => number | void;
 /** Returns where it has ended. Apart from the generator, in which its loop would be slow. */
 function takeSome(first: number, end: number, take: Take): number {
   let index = first;
-  for (let bytes = 0; index < end && bytes < stepBytes; index++) {
+  for (let bytes = 0; index < end && bytes < chunkBytes; index++) {
     bytes += take(index) ?? 0;
   }
   return index;
 }
 
-/** The items as they are sent. To write a million arrays or doubles takes seconds. */
-export function* writtenInSteps(items: readonly Reply[]): Steps<Reply> {
+/** Encodes the items in chunks. To write a million arrays or doubles takes seconds. */
+export function* encodeInChunks(items: readonly Reply[]): Steps<Reply> {
   const reply = new BulkStrings("array");
-  yield* forEachInSteps(items.length, (index) => appendReply(reply, items[index] as Reply));
+  yield* forEachInChunks(items.length, (index) => appendReply(reply, items[index] as Reply));
   return reply;
 }
 
 /** Gives `keep` what is found in other keys for each index below `count`, in order. */
-export function* lookUpInSteps(
-  moment: Moment,
+export function* lookUpInChunks(
+  snapshot: ReadSnapshot,
   count: number,
   lookUp: (context: CommandContext, index: number) => Uint8Array | undefined,
   keep: (value: Uint8Array | undefined, index: number) => void,
 ): ReadSteps<void> {
-  for (let first = 0; first < count; first += sliceArgumentsMax) {
-    const length = Math.min(sliceArgumentsMax, count - first);
-    const values = yield* moment.read("other", (context) =>
+  for (let first = 0; first < count; first += chunkArgumentsMax) {
+    const length = Math.min(chunkArgumentsMax, count - first);
+    const values = yield* snapshot.read("other", (context) =>
       Array.from({ length }, (_, at) => lookUp(context, first + at)),
     );
     values.forEach((value, at) => keep(value && detached(value), first + at));
@@ -102,10 +102,10 @@ export function* lookUpInSteps(
 }
 
 /**
- * For a command whose reply has an item for each argument behind its first `leadingCount`, or is
- * the number of such arguments that something holds for.
+ * Splits the arguments of a read into chunks. For a command whose reply has an item for each
+ * argument behind its first `leadingCount`, or counts such arguments.
  */
-export function inSlices(
+export function inArgumentChunks(
   name: string,
   leadingCount: number,
   execute: Command["execute"],
@@ -117,18 +117,18 @@ export function inSlices(
       return execute(context, args);
     }
     const leading = args.slice(0, leadingCount);
-    const sliceCount = Math.min(sliceArgumentsMax, deferring.elementsAtOnceMax);
+    const sliceCount = Math.min(chunkArgumentsMax, deferring.elementsAtOnceMax);
     return deferring.defer({
       elementCount,
-      *steps(moment) {
+      *chunks(snapshot) {
         const items: Reply[] = [];
         let count = 0;
         for (let at = leadingCount; at < args.length; at += sliceCount) {
           const slice = [...leading, ...args.slice(at, at + sliceCount)];
           // The key in front counts as used once.
           const reply = yield* leadingCount === 0 || at === leadingCount
-            ? moment.run(name, slice)
-            : moment.read("own", (pinned) => execute(pinned, slice));
+            ? snapshot.run(name, slice)
+            : snapshot.read("own", (pinned) => execute(pinned, slice));
           if (typeof reply === "number") {
             count += reply;
           } else {
@@ -136,7 +136,7 @@ export function inSlices(
           }
         }
         if (items.some((item) => item instanceof DoubleReply || Array.isArray(item))) {
-          return yield* writtenInSteps(items);
+          return yield* encodeInChunks(items);
         }
         return items.length === 0 ? count : items;
       },

@@ -1,10 +1,10 @@
-// PUBLISH and SPUBLISH among commands on data, in one entry of the log with them. How many have
-// heard a message is for the member of its client to tell.
+// PUBLISH and SPUBLISH as the log has them, in one entry with commands on data. The client's member
+// counts the receivers.
 
 import { totalLength } from "../../../base/index.ts";
 import type { RedisMessage } from "../../../wire/index.ts";
 import { type Args, latin1 } from "./arguments/arguments.ts";
-import { type Command, defineCommand, type ScriptSurroundings } from "./command.ts";
+import { type Command, defineCommand, type ScriptEnvironment } from "./command.ts";
 import type { CommandSpec } from "./spec.ts";
 
 /** Tells channels apart, those of SPUBLISH from the others too. */
@@ -39,14 +39,14 @@ function definePublishing(name: string, isSharded: boolean): Command {
 
 /** `args` are the channel and the text. */
 export function publishAmongCommands(
-  surroundings: ScriptSurroundings,
+  environment: ScriptEnvironment,
   args: Args,
   isSharded: boolean,
 ): RedisMessage {
   const [channel, text] = args as [Uint8Array, Uint8Array];
   const message = { channel, text, isSharded };
-  surroundings.work.keep(1, totalLength(args));
-  surroundings.publish(message);
+  environment.work.keep(1, totalLength(args));
+  environment.publish(message);
   return message;
 }
 

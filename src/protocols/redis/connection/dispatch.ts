@@ -5,7 +5,7 @@ import { type CommandEntry, type Context, notPermitted } from "../admin/command.
 import { executeOnSession } from "../admin/execute.ts";
 import { refusedWithoutDebugger } from "../admin/script-debugger.ts";
 import type { Services } from "../admin/services.ts";
-import { arePlacesTooLarge } from "../commands/blocking/waiting-lines.ts";
+import { arePositionsTooLarge } from "../commands/blocking/wait-queues.ts";
 import type { Command } from "../commands/command.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
@@ -91,7 +91,7 @@ function blockingActionOf(
 ): DataCommand | Action {
   try {
     const wait = spec.waits?.(command.args);
-    if (wait !== undefined && arePlacesTooLarge(wait)) {
+    if (wait !== undefined && arePositionsTooLarge(wait)) {
       throw tooLarge;
     }
     return wait === undefined

@@ -11,8 +11,8 @@ import {
   type ExpiredKey,
   hashOf,
 } from "../../../state/keyspace/index.ts";
-import type { KeyEvent } from "../commands/execution.ts";
-import { RedisOutcome } from "../commands/transaction.ts";
+import type { KeyEvent } from "../commands/execution/execution.ts";
+import { RedisOutcome } from "../commands/execution/transaction.ts";
 import type { ChangeFeed, Changes } from "./contract.ts";
 
 function eventsOfExpired({ databaseIndex, key, part }: ExpiredKey): KeyEvent[] {

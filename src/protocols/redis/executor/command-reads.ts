@@ -4,7 +4,7 @@ import type { Caller, Clock } from "../../../base/index.ts";
 import type { KeyRange, NodeHandle } from "../../../node/handle.ts";
 import type { Command } from "../commands/command.ts";
 import { loggedCommands } from "../commands/index.ts";
-import { rangesOf } from "../commands/rights.ts";
+import { rangesOf } from "../commands/permissions/roles.ts";
 import { getCommand } from "../commands/strings/strings.ts";
 import type { Reply } from "../resp/reply.ts";
 import { isOfOneKey, isScript } from "./command-kinds.ts";

@@ -3,7 +3,7 @@
 import { WriteBatcher, type OnReplies } from "../../../admission/index.ts";
 import { type Caller, type Clock, PassingMap } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import type { RedisOutcome } from "../commands/transaction.ts";
+import type { RedisOutcome } from "../commands/execution/transaction.ts";
 import type { Reply } from "../resp/reply.ts";
 import { isJoined, isScript } from "./command-kinds.ts";
 import type { DataCommand, OnExecuted } from "./contract.ts";

@@ -4,12 +4,12 @@ import type { OnReplies } from "../../../admission/index.ts";
 import type { Caller } from "../../../base/index.ts";
 import type { ExpiringKeys } from "../../../state/keyspace/index.ts";
 import type { RedisPlace } from "../../../wire/index.ts";
-import type { Popped } from "../commands/blocking/turns.ts";
-import type { LineNews } from "../commands/blocking/waiting-lines.ts";
-import type { KeyEvent, PlacedMessage } from "../commands/execution.ts";
-import type { MissedKey } from "../commands/key-uses.ts";
+import type { Popped } from "../commands/blocking/attempts.ts";
+import type { WaitQueueChanges } from "../commands/blocking/wait-queues.ts";
+import type { KeyEvent, PlacedMessage } from "../commands/execution/execution.ts";
+import type { MissedKey } from "../commands/execution/key-uses.ts";
 import type { CalledCommands } from "../commands/scripts/called-commands.ts";
-import type { WatchedKey } from "../commands/watching.ts";
+import type { WatchedKey } from "../commands/execution/watched-keys.ts";
 import type { Pause } from "./pause.ts";
 import type { ErrorReply, Reply } from "../resp/reply.ts";
 
@@ -55,7 +55,7 @@ export interface DataCommand extends Checked {
   readonly isReturn?: boolean;
   /**
    * Set for an attempt of a blocking command: the client's ticket in the wait queues, 0 if it has
-   * none yet. The reply is then a `TurnReply` or an error.
+   * none yet. The reply is then a `AttemptReply` or an error.
    */
   readonly ticket?: number;
   /**
@@ -86,7 +86,7 @@ export interface Changes {
   /** The commands that its scripts called. */
   readonly called?: CalledCommands | undefined;
   /** Changes of the wait queues of blocked clients. */
-  readonly lines?: LineNews | undefined;
+  readonly queueChanges?: WaitQueueChanges | undefined;
   readonly popped?: readonly Popped[] | undefined;
   /** As `KeySpace.discarded`. */
   readonly discarded?: readonly number[] | undefined;

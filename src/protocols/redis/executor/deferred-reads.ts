@@ -3,9 +3,9 @@
 
 import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import type { DataReader, Work } from "../../../state/keyspace/index.ts";
-import type { DeferredRead, Execution } from "../commands/execution.ts";
-import type { KeyUses } from "../commands/key-uses.ts";
-import { exhausted, readStepsMax, tooLarge } from "../commands/limits.ts";
+import type { DeferredRead, Execution } from "../commands/execution/execution.ts";
+import type { KeyUses } from "../commands/execution/key-uses.ts";
+import { exhausted, readWorkMax, tooLarge } from "../commands/limits.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 
 const cancelled = new ErrorReply(
@@ -32,7 +32,7 @@ export function* completeReplies<T extends Reply[] | undefined>(
 ): ReadSteps<T> {
   parts.onUsed(execution.uses);
   const { work } = execution;
-  const workEnd = work.steps + readStepsMax;
+  const workEnd = work.steps + readWorkMax;
   for (const deferred of execution.deferred ?? []) {
     (replies as Reply[])[deferred.at] =
       work.steps > workEnd ? exhausted : yield* replyOf(work, workEnd, deferred, parts);
@@ -62,7 +62,7 @@ function* replyOf(
     }
     return result;
   }
-  const steps = read.steps({
+  const steps = read.chunks({
     pinned: parts.pinned,
     work,
     run: (name, args) => chunk((execution) => execution.run(databaseIndex, name, args)),

@@ -4,7 +4,7 @@ import { type Clock, idToHex, release03Level, type Rng, system } from "../../../
 import type { LargeReplies } from "../../../net/listener/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import type { ScriptRuntime } from "../commands/command.ts";
-import { redisTransactionWith } from "../commands/transaction.ts";
+import { redisTransactionWith } from "../commands/execution/transaction.ts";
 import { changeFeedOf } from "./change-feed.ts";
 import { ChunkedCommands } from "./chunked/chunked-commands.ts";
 import { LargeResults } from "./chunked/large-results.ts";

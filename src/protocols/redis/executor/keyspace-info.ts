@@ -2,7 +2,7 @@
 
 import { expiringKeys } from "../../../state/keyspace/index.ts";
 import { usageOf } from "../commands/keys/memory-usage.ts";
-import { rangeOfKey } from "../commands/rights.ts";
+import { rangeOfKey } from "../commands/permissions/roles.ts";
 import type { KeyspaceInfo } from "./contract.ts";
 import type { StateReads } from "./state-reads.ts";
 

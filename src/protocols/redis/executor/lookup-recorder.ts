@@ -1,7 +1,7 @@
 // Records which keys this member's clients use: for hit counts, eviction and `keymiss` events.
 
 import type { KeyUsage } from "../../../node/handle.ts";
-import type { KeyUses, MissedKey } from "../commands/key-uses.ts";
+import type { KeyUses, MissedKey } from "../commands/execution/key-uses.ts";
 import type { Lookups } from "./contract.ts";
 
 export class LookupRecorder implements Lookups {

@@ -3,7 +3,7 @@
 
 import type { OnReplies } from "../../../admission/index.ts";
 import { tooLarge } from "../commands/limits.ts";
-import { postponed } from "../commands/run-commands.ts";
+import { postponed } from "../commands/execution/run-commands.ts";
 import type { Reply } from "../resp/reply.ts";
 
 /** Commands of one connection. */

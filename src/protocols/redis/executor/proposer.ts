@@ -4,9 +4,14 @@ import { ReauthorizedWrites } from "../../../admission/index.ts";
 import { type Caller, emptyBytes, isSystem, QuorateError, type Rng } from "../../../base/index.ts";
 import type { ErrorResult, NodeHandle, OperationResult } from "../../../node/handle.ts";
 import { RedisTransaction, type RedisWaiter } from "../../../wire/index.ts";
-import { aclOf } from "../commands/acl.ts";
-import type { redisTransactionWith } from "../commands/transaction.ts";
-import { isPausable, Paused, type RedisOutcome, Unanswered } from "../commands/transaction.ts";
+import { aclOf } from "../commands/permissions/acl.ts";
+import type { redisTransactionWith } from "../commands/execution/transaction.ts";
+import {
+  isPausable,
+  Paused,
+  type RedisOutcome,
+  Unanswered,
+} from "../commands/execution/transaction.ts";
 import { errorReplyOf } from "../errors.ts";
 import { hasTooManyWords } from "./command-cost.ts";
 import { isJoined, isScript } from "./command-kinds.ts";

@@ -11,12 +11,12 @@ import {
   KnownPlaces,
   notPlain,
 } from "../../../state/keyspace/index.ts";
-import { aclOf } from "../commands/acl.ts";
+import { aclOf } from "../commands/permissions/acl.ts";
 import type { ScriptRuntime } from "../commands/command.ts";
-import { Execution, usualSender } from "../commands/execution.ts";
-import { KeyUses } from "../commands/key-uses.ts";
+import { Execution, usualSender } from "../commands/execution/execution.ts";
+import { KeyUses } from "../commands/execution/key-uses.ts";
 import { exhausted } from "../commands/limits.ts";
-import { everything, rangeOfKey } from "../commands/rights.ts";
+import { everything, rangeOfKey } from "../commands/permissions/roles.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { sizeOfReply } from "../resp/reply-size.ts";
 import type { DataCommand, ExecutorOptions, OnExecuted, Requester } from "./contract.ts";

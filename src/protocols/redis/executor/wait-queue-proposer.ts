@@ -5,7 +5,7 @@
 
 import { type Clock, type ErrorCode, QuorateError } from "../../../base/index.ts";
 import type { RedisPlace, RedisTransaction } from "../../../wire/index.ts";
-import { nameOf } from "../commands/blocking/waiting-lines.ts";
+import { nameOf } from "../commands/blocking/wait-queues.ts";
 import { errorReplyOf } from "../errors.ts";
 import type { WaitPosition, WaitQueueLog } from "./contract.ts";
 

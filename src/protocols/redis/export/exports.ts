@@ -5,10 +5,10 @@
 
 import { type Caller, type Clock, type Timer, utf8 } from "../../../base/index.ts";
 import type { DataReads, OpenRead } from "../../../node/handle.ts";
-import type { Acl } from "../commands/acl.ts";
+import type { Acl } from "../commands/permissions/acl.ts";
 import type { Command } from "../commands/command.ts";
 import { commands } from "../commands/index.ts";
-import { everything } from "../commands/rights.ts";
+import { everything } from "../commands/permissions/roles.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { FileExport } from "./file-export.ts";
 

@@ -5,7 +5,7 @@ import { equalBytes, totalLength } from "../../../base/index.ts";
 import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import { databasesMax, functionDatabase, toUnixMs } from "../../../state/keyspace/index.ts";
 import { valueOf } from "../commands/keys/dump.ts";
-import { FunctionLibraries } from "../commands/scripts/functions-libraries.ts";
+import { FunctionLibraries } from "../commands/scripts/libraries.ts";
 import { SavedFileWriter, type WrittenKey } from "../rdb/file-writer.ts";
 import { libraryBytes } from "../rdb/libraries.ts";
 import { rdbValueBytes } from "../rdb/value.ts";

@@ -1,7 +1,7 @@
 // Keyspace notifications: changes of keys as messages on channels such as `__keyspace@0__:key`.
 
 import { concatBytes, utf8 } from "../../../base/index.ts";
-import type { KeyEvent } from "../commands/execution.ts";
+import type { KeyEvent } from "../commands/execution/execution.ts";
 import type { Message } from "../executor/contract.ts";
 
 /** Which events are published. */

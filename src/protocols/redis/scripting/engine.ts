@@ -14,12 +14,12 @@ import {
   type Script,
   type ScriptEngine,
   type ScriptHost,
-} from "../commands/scripts/script-engine.ts";
+} from "../commands/scripts/engine.ts";
 import {
   cachedStatesBytesMax,
   type LoadedState,
   type ScriptLoads,
-} from "../commands/scripts/script-loads.ts";
+} from "../commands/scripts/load-costs.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { pushHost, sha1Of, stepsPerCall } from "./libraries/host-libraries.ts";
 import { countLibraries } from "./libraries/library-costs.ts";

@@ -1,7 +1,7 @@
 // Records each command for /metrics, INFO, SLOWLOG, LATENCY and ACL LOG.
 
 import type { Clock } from "../../../base/index.ts";
-import type { MissingRight } from "../commands/acl-denial.ts";
+import type { MissingPermission } from "../commands/permissions/denial.ts";
 import { commands } from "../commands/index.ts";
 import type { CalledCommands } from "../commands/scripts/called-commands.ts";
 import { calledCommand, type CommandSpec, shownArguments } from "../commands/spec.ts";
@@ -25,7 +25,7 @@ export interface SentCommand {
 export interface DenialListener {
   /** Called with every error that a client gets. */
   onError(session: Session, sent: SentCommand, error: ErrorReply): void;
-  onMissing(session: Session, missing: MissingRight, context: "lua"): void;
+  onMissing(session: Session, missing: MissingPermission, context: "lua"): void;
 }
 
 interface Parts {
@@ -119,7 +119,7 @@ export class CommandRecorder {
         statistics.erred(code, count);
       }
       called.denied.forEach((missing) => denials.onMissing(session, missing, "lua"));
-      monitors.feedScriptCalls(called.lines);
+      monitors.feedScriptCalls(called.records);
     }
   }
 

@@ -2,7 +2,7 @@
 // is undone the state no longer shows that a client may have read other values meanwhile.
 
 import { databasesMax } from "../../../state/keyspace/index.ts";
-import type { KeyEvent } from "../commands/execution.ts";
+import type { KeyEvent } from "../commands/execution/execution.ts";
 
 /** Swaps are numbered from 1, in the order in which this member applied them. */
 export class DatabaseSwaps {

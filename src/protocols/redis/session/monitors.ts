@@ -2,8 +2,8 @@
 // transaction are shown when it is executed.
 
 import { type Clock, utf8 } from "../../../base/index.ts";
-import { aclSubjectOf } from "../commands/acl.ts";
-import type { CalledLine } from "../commands/scripts/called-commands.ts";
+import { aclSubjectOf } from "../commands/permissions/acl.ts";
+import type { CallRecord } from "../commands/scripts/called-commands.ts";
 import { type CommandSpec, shownArguments } from "../commands/spec.ts";
 import type { Session } from "./session.ts";
 
@@ -42,7 +42,7 @@ export class Monitors {
   }
 
   /** As in Redis, administration is not shown. `typedName` is as the client wrote it. */
-  feed({ link }: Session, line: CalledLine, typedName: Uint8Array = utf8(line.name)): void {
+  feed({ link }: Session, line: CallRecord, typedName: Uint8Array = utf8(line.name)): void {
     const { databaseIndex, name, args } = line;
     const command = this.#specs.get(name) as CommandSpec;
     if (!aclSubjectOf(command, args).categories.includes("admin")) {
@@ -52,7 +52,7 @@ export class Monitors {
   }
 
   /** What EXEC executes, which is nothing if it is aborted, and then EXEC itself. */
-  feedTransaction(session: Session, executed: readonly CalledLine[]): void {
+  feedTransaction(session: Session, executed: readonly CallRecord[]): void {
     if (!this.isEmpty) {
       executed.forEach((line) => this.feed(session, line));
       this.feed(session, { databaseIndex: session.databaseIndex, name: "exec", args: [] });
@@ -60,7 +60,7 @@ export class Monitors {
   }
 
   /** What a script has called. */
-  feedScriptCalls(lines: readonly CalledLine[]): void {
+  feedScriptCalls(lines: readonly CallRecord[]): void {
     for (const { databaseIndex, name, args } of this.isEmpty ? [] : lines) {
       this.#send(`${databaseIndex} lua`, [utf8(name), ...args]);
     }

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { SeededRng, utf8 } from "../../../../src/base/index.ts";
-import { Acl } from "../../../../src/protocols/redis/commands/acl.ts";
+import { Acl } from "../../../../src/protocols/redis/commands/permissions/acl.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import { pick } from "../../../sim/options.ts";
 import { chosenSeed } from "../../../support/seed.ts";
@@ -16,7 +16,7 @@ it("denies a reader every command that writes to keys, and takes any arguments",
   const neverDenied = [...commands.values()].filter((command) => {
     // redis.acl_check_cmd does not check their number.
     const draw = () => Array.from({ length: rng.below(10) }, () => utf8(pick(rng, words)));
-    const denials = Array.from({ length: 1_000 }, () => reader.missingRight(command, draw()));
+    const denials = Array.from({ length: 1_000 }, () => reader.missingPermission(command, draw()));
     return denials.every((denial) => denial === undefined);
   });
   const writing = neverDenied.filter(({ flags }) => flags.includes("write"));

@@ -7,7 +7,7 @@ import {
   everything,
   rangeOfKey,
   rangesOf,
-} from "../../../../src/protocols/redis/commands/rights.ts";
+} from "../../../../src/protocols/redis/commands/permissions/roles.ts";
 import { databasesMax, KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { nameOfHead, spaceOfHead } from "../../../../src/state/keyspace/records.ts";
 import { chosenSeed } from "../../../support/seed.ts";

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { must, nobody } from "../../../../src/base/index.ts";
-import { Paused } from "../../../../src/protocols/redis/commands/transaction.ts";
+import { Paused } from "../../../../src/protocols/redis/commands/execution/transaction.ts";
 import type { Executor } from "../../../../src/protocols/redis/index.ts";
 import { pauseQuestion } from "../../../../src/protocols/redis/admin/clients/pause-commands.ts";
 import {

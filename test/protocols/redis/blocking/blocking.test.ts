@@ -4,10 +4,10 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { nobody, QuorateError } from "../../../../src/base/index.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
 import { LocalQueue } from "../../../../src/protocols/redis/blocking/local-queues.ts";
-import { wrongType } from "../../../../src/protocols/redis/commands/execution.ts";
+import { wrongType } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { Turns } from "../../../../src/protocols/redis/commands/blocking/turns.ts";
+import { BlockingAttempts } from "../../../../src/protocols/redis/commands/blocking/attempts.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
@@ -373,7 +373,7 @@ it("does not let every client with CLAIM make an attempt for each entry", async 
       "XREADGROUP GROUP g c COUNT 1 BLOCK 0 CLAIM 5000 STREAMS s >",
     );
   }
-  const tries = vi.spyOn(Turns.prototype, "take");
+  const tries = vi.spyOn(BlockingAttempts.prototype, "take");
   onTestFinished(() => tries.mockRestore());
   await cluster.run(4_500);
   await world.run(leader, "XNACK s g FAIL IDS 2 1 2");

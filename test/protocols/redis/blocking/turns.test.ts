@@ -3,12 +3,12 @@
 import { expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../../src/base/index.ts";
 import {
-  linesOf,
-  type TurnReply,
-} from "../../../../src/protocols/redis/commands/blocking/turns.ts";
+  waitQueuesOf,
+  type AttemptReply,
+} from "../../../../src/protocols/redis/commands/blocking/attempts.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import type { Wait } from "../../../../src/protocols/redis/commands/command.ts";
-import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
+import type { WaitQueueChanges } from "../../../../src/protocols/redis/commands/blocking/wait-queues.ts";
 import { KeySpace, transientDatabase } from "../../../../src/state/keyspace/index.ts";
 import type { RedisPlace } from "../../../../src/wire/index.ts";
 import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
@@ -17,30 +17,33 @@ import { commandOf } from "../support/redis-cluster.ts";
 /** Each client has one command. Members are named as in "1.7": the member, and its start. */
 class Queue {
   readonly world = new CommandWorld();
-  news: LineNews | undefined;
+  news: WaitQueueChanges | undefined;
 
   /** Tries a command once; gives the answer, or the ticket by which the client waits. */
   take(member: string, line: string, ticket = 0): Plain {
     const waiters = [{ commandIndex: 0, member, ticket }];
-    const { replies, lines } = this.world.takeTurns({ commands: [commandOf(line)], waiters });
-    this.news = lines;
-    const [answer, next] = replies[0] as TurnReply;
+    const { replies, queueChanges } = this.world.takeTurns({
+      commands: [commandOf(line)],
+      waiters,
+    });
+    this.news = queueChanges;
+    const [answer, next] = replies[0] as AttemptReply;
     return next === 0 ? plain(answer) : next;
   }
 
   leave(member: string, line: string, ticket: number): void {
-    this.news = this.world.takeTurns({ left: placesOf(member, line, ticket) }).lines;
+    this.news = this.world.takeTurns({ left: placesOf(member, line, ticket) }).queueChanges;
   }
 
   pass(member: string, line: string, ticket: number): void {
-    this.news = this.world.takeTurns({ passed: placesOf(member, line, ticket) }).lines;
+    this.news = this.world.takeTurns({ passed: placesOf(member, line, ticket) }).queueChanges;
   }
 
   /** The first one of each line that has changed, and how many of its member may try now. */
   get turns(): string[] {
-    return (this.news?.changed ?? []).map(({ key, first, turns }) => {
+    return (this.news?.changed ?? []).map(({ key, first, readyCount }) => {
       const who = first === undefined ? "nobody" : `${first.member} ${first.ticket}`;
-      return `${fromUtf8(key)}: ${who}, ${turns}`;
+      return `${fromUtf8(key)}: ${who}, ${readyCount}`;
     });
   }
 
@@ -52,7 +55,7 @@ class Queue {
 function placesOf(member: string, line: string, ticket: number): RedisPlace[] {
   const { name, args } = commandOf(line);
   const wait = commands.get(name)?.waits?.(args) as Wait;
-  return linesOf(0, wait).map((place) => ({ ...place, member, ticket }));
+  return waitQueuesOf(0, wait).map((place) => ({ ...place, member, ticket }));
 }
 
 it("gives what is there to the clients that came first", () => {
@@ -98,7 +101,7 @@ it("lets clients of one member attempt together when they follow each other", ()
   expect(rest).toHaveLength(3);
   queue.world.run("ZADD k 1 m 2 n 3 o");
   queue.leave("3.1", "BZPOPMIN k 0", 0);
-  expect(queue.news?.changed[0]?.turns).toBe(3);
+  expect(queue.news?.changed[0]?.readyCount).toBe(3);
 });
 
 it("keeps clients apart that wait for other types, and keys that become something else", () => {
@@ -158,6 +161,13 @@ it("gives new entries of a stream to the consumers of a group in turn", () => {
   expect(queue.take("2.1", read("b"), b)).toMatch("NOGROUP No such key");
   const other = utf8("s");
   expect(queue.news?.changed).toEqual([
-    { databaseIndex: 0, key: other, purpose: "stream g", first: undefined, turns: 0, available: 0 },
+    {
+      databaseIndex: 0,
+      key: other,
+      purpose: "stream g",
+      first: undefined,
+      readyCount: 0,
+      available: 0,
+    },
   ]);
 });

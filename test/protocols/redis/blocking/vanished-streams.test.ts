@@ -1,7 +1,7 @@
 // A client that waits in XREADGROUP gets the error that its command would get now, as in Redis 7.4.
 
 import { expect, it } from "vitest";
-import { wrongType } from "../../../../src/protocols/redis/commands/execution.ts";
+import { wrongType } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { startThree } from "./waiting-cluster.ts";
 
 const noGroup = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option";

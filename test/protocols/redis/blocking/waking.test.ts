@@ -1,7 +1,7 @@
 // Several elements wake several clients at once, but no more than can get one: attempts are writes.
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { WaitingLines } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
+import { WaitQueues } from "../../../../src/protocols/redis/commands/blocking/wait-queues.ts";
 import { startThree, WaitingCluster } from "./waiting-cluster.ts";
 
 const names = "abcdefgh".split("");
@@ -19,8 +19,8 @@ async function waitingFor(line: string) {
   for (const name of names) {
     await world.wait(leader, name, line.replace("@", name));
   }
-  const vainTries = vi.spyOn(WaitingLines.prototype, "join");
-  const entries = vi.spyOn(WaitingLines.prototype, "news");
+  const vainTries = vi.spyOn(WaitQueues.prototype, "join");
+  const entries = vi.spyOn(WaitQueues.prototype, "changes");
   onTestFinished(() => void vi.restoreAllMocks());
   return { world, leader, vainTries, entries, served: () => servedOf(world) };
 }

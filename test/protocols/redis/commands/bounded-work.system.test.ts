@@ -3,9 +3,9 @@
 
 import { describe, expect, it } from "vitest";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
-import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
+import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { exhausted, tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { postponed } from "../../../../src/protocols/redis/commands/run-commands.ts";
+import { postponed } from "../../../../src/protocols/redis/commands/execution/run-commands.ts";
 import { scriptRuntime, scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { KeySpace, Work } from "../../../../src/state/keyspace/index.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { fromUtf8, SeededRng, utf8 } from "../../../../src/base/index.ts";
-import { FoundMembers } from "../../../../src/protocols/redis/commands/collections/found-members.ts";
+import { FoundMembers } from "../../../../src/protocols/redis/commands/sorted-sets/member-table.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 
 it("finds each member once, also while its table grows", () => {

@@ -4,8 +4,8 @@
 import { expect, it, vi } from "vitest";
 import { fromUtf8, nobody } from "../../../../src/base/index.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
-import { wrongType } from "../../../../src/protocols/redis/commands/execution.ts";
-import { Turns } from "../../../../src/protocols/redis/commands/blocking/turns.ts";
+import { wrongType } from "../../../../src/protocols/redis/commands/execution/execution.ts";
+import { BlockingAttempts } from "../../../../src/protocols/redis/commands/blocking/attempts.ts";
 import type { SimProcess } from "../../../sim/process.ts";
 import { CommandWorld } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
@@ -118,7 +118,7 @@ it("lets EXACTLY wait for its number, on any member, and holds up nobody meanwhi
   // Too few are no reason to pass a client, or to try again and again.
   const node = leader.node as NodeHandle;
   const { revision } = node.dataReads;
-  using tries = vi.spyOn(Turns.prototype, "take");
+  using tries = vi.spyOn(BlockingAttempts.prototype, "take");
   await cluster.run(5_000);
   expect([tries.mock.calls.length, node.dataReads.revision]).toEqual([0, revision]);
   expect(world.served).toEqual([]);
@@ -135,7 +135,9 @@ it("lets nobody with EXACTLY take a batch that an earlier client needs", () => {
     world.takeTurns({ commands, waiters: [{ commandIndex: 0, member, ticket: 0 }] });
   tryAs("a.1");
   world.run("RPUSH k 1 2 3 4 5");
-  expect(tryAs("b.1").lines?.changed).toMatchObject([{ first: { member: "a.1" }, turns: 1 }]);
+  expect(tryAs("b.1").queueChanges?.changed).toMatchObject([
+    { first: { member: "a.1" }, readyCount: 1 },
+  ]);
   expect(world.run("LLEN k")).toBe(5);
   world.run("RPUSH k 6 7 8 9");
   tryAs("c.1");

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { finish, SeededRng } from "../../../../src/base/index.ts";
-import { orderOf } from "../../../../src/protocols/redis/commands/keys/ordering.ts";
+import { orderOf } from "../../../../src/protocols/redis/commands/collections/merge-sort.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 
 const seed = chosenSeed();

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { release03Level, utf8 } from "../../../../src/base/index.ts";
-import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
+import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { finish, fromUtf8, SeededRng, utf8 } from "../../../../src/base/index.ts";
-import { parseOptions } from "../../../../src/protocols/redis/commands/keys/sort-options.ts";
-import { SortRows } from "../../../../src/protocols/redis/commands/keys/sort-rows.ts";
+import { parseOptions } from "../../../../src/protocols/redis/commands/sort/options.ts";
+import { SortRows } from "../../../../src/protocols/redis/commands/sort/rows.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 
 const seed = chosenSeed();

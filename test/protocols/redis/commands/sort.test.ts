@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { utf8 } from "../../../../src/base/index.ts";
 import { type Command, isWrite } from "../../../../src/protocols/redis/commands/command.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
-import { rangesOf } from "../../../../src/protocols/redis/commands/rights.ts";
+import { rangesOf } from "../../../../src/protocols/redis/commands/permissions/roles.ts";
 import { keysOf } from "../../../../src/protocols/redis/commands/spec.ts";
 import { checkLines } from "../support/command-lines.ts";
 import { CommandWorld } from "../support/command-world.ts";

@@ -9,7 +9,7 @@ import {
 } from "../../../../src/state/apply/guarded-transaction.ts";
 import { Reader } from "../../../../src/state/mvcc/reader.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { postponed } from "../../../../src/protocols/redis/commands/run-commands.ts";
+import { postponed } from "../../../../src/protocols/redis/commands/execution/run-commands.ts";
 import {
   startTestCluster,
   type TestCluster,

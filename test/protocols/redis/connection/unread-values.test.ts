@@ -3,7 +3,7 @@
 
 import { expect, it, vi } from "vitest";
 import { utf8 } from "../../../../src/base/index.ts";
-import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
+import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import {
   GuardedTransaction,

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { StateBudget } from "../../../../src/admission/index.ts";
 import { utf8 } from "../../../../src/base/index.ts";
-import { lookAt } from "../../../../src/protocols/redis/commands/watching.ts";
+import { lookAt } from "../../../../src/protocols/redis/commands/execution/watched-keys.ts";
 import { MissingKeys, WatchedKeys } from "../../../../src/protocols/redis/session/watched-keys.ts";
 import type { ChangeFeed } from "../../../../src/protocols/redis/executor/contract.ts";
 import { unknownChanges } from "../../../../src/protocols/redis/executor/change-feed.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { postponed } from "../../../../src/protocols/redis/commands/run-commands.ts";
+import { postponed } from "../../../../src/protocols/redis/commands/execution/run-commands.ts";
 import { writeToEnd } from "../../../../src/protocols/redis/executor/postponed-writes.ts";
 
 const commands = ["a", "b", "c", "d", "e"];

@@ -3,7 +3,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { equalBytes, fromUtf8, SeededRng } from "../../../../src/base/index.ts";
-import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
+import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import { fitsArity } from "../../../../src/protocols/redis/commands/spec.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";

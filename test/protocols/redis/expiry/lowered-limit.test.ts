@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { must, nobody } from "../../../../src/base/index.ts";
-import { outOfMemory } from "../../../../src/protocols/redis/commands/scripts/script-runner.ts";
+import { outOfMemory } from "../../../../src/protocols/redis/commands/scripts/runner.ts";
 import type { EvictionPolicy } from "../../../../src/state/keyspace/index.ts";
 import { plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";

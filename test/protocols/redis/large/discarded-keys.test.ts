@@ -17,7 +17,7 @@ import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 /** The member learns of what comes before its reservation from the log, of the rest it cannot. */
 const moments = ["with the pop", "popreserve", "popreturn"] as const;
-type Moment = (typeof moments)[number];
+type ReadSnapshot = (typeof moments)[number];
 
 interface Story {
   readonly fill: readonly string[];
@@ -28,7 +28,7 @@ interface Story {
   readonly look: readonly string[];
 }
 
-async function play(moment: Moment, story: Story): Promise<Plain[]> {
+async function play(moment: ReadSnapshot, story: Story): Promise<Plain[]> {
   const { fill, pop = "BLPOP k 0", meanwhile = ["DEL other"], pauseMs = 0, look } = story;
   const redis = await RedisCluster.start(3);
   const { cluster } = redis;

@@ -3,9 +3,9 @@
 import { expect, it, vi } from "vitest";
 import { must, nobody, SeededRng } from "../../../../src/base/index.ts";
 import {
-  addToDraftCommand,
-  draftLifeMs,
-} from "../../../../src/protocols/redis/commands/collections/drafts.ts";
+  addToStagingKeyCommand,
+  stagingTtlMs,
+} from "../../../../src/protocols/redis/commands/keys/staging.ts";
 import { createExecutor } from "../../../../src/protocols/redis/index.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { hasLeftovers, KeySpace, transientDatabase } from "../../../../src/state/keyspace/index.ts";
@@ -64,9 +64,9 @@ it("shows whole results of one moment only, keeps what it acknowledged, and leav
   const rng = new SeededRng(chosenSeed());
   const redis = await start(3);
   const { cluster } = redis;
-  const { execute } = addToDraftCommand;
+  const { execute } = addToStagingKeyCommand;
   let partCount = 0;
-  using _parts = vi.spyOn(addToDraftCommand, "execute").mockImplementation((context, args) => {
+  using _parts = vi.spyOn(addToStagingKeyCommand, "execute").mockImplementation((context, args) => {
     partCount++;
     return execute(context, args);
   });
@@ -93,7 +93,7 @@ it("shows whole results of one moment only, keeps what it acknowledged, and leav
     const heal = fault(cluster, failing);
     const healthy = world.members.filter((member) => member !== failing);
     expect([stored, weight]).toContain(await weightOn(pick(rng, healthy)));
-    await cluster.run(pick(rng, [3_000, 20_000, draftLifeMs + 1_000]));
+    await cluster.run(pick(rng, [3_000, 20_000, stagingTtlMs + 1_000]));
     heal();
     await cluster.run(20_000);
     const found = await weightOn(pick(rng, world.members));
@@ -106,7 +106,7 @@ it("shows whole results of one moment only, keeps what it acknowledged, and leav
     );
     stored = found;
   }
-  await cluster.run(draftLifeMs + 5_000);
+  await cluster.run(stagingTtlMs + 5_000);
   expect(await leftoversOf(redis)).toEqual([0, false]);
 }, 120_000);
 

@@ -3,7 +3,7 @@
 
 import { expect, it } from "vitest";
 import { fromUtf8 } from "../../../../src/base/index.ts";
-import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
+import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { BulkStrings } from "../../../../src/protocols/redis/resp/bulk-strings.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { concatBytes, utf8 } from "../../../../src/base/index.ts";
 import { latin1 } from "../../../../src/protocols/redis/commands/arguments/arguments.ts";
 import {
-  draftExpired,
-  draftLifeMs,
-} from "../../../../src/protocols/redis/commands/collections/drafts.ts";
+  stagingKeyExpired,
+  stagingTtlMs,
+} from "../../../../src/protocols/redis/commands/keys/staging.ts";
 import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import { partsOfDump } from "../../../../src/protocols/redis/rdb/dump-parts.ts";
@@ -125,7 +125,7 @@ it("unpacks a sparse bitmap piece by piece, and stores only its ones", () => {
 it("stores nothing of a staging key that has expired", () => {
   const world = new CommandWorld();
   const deadlineMs = world.run("RESTOREPART key draft 0 0 text") as number;
-  world.pass(draftLifeMs + 1);
-  expect(world.run(`RESTOREPART key draft ${deadlineMs} 4 more`)).toBe(draftExpired.message);
-  expect(world.run(`RESTOREDRAFT key 0 draft ${deadlineMs}`)).toBe(draftExpired.message);
+  world.pass(stagingTtlMs + 1);
+  expect(world.run(`RESTOREPART key draft ${deadlineMs} 4 more`)).toBe(stagingKeyExpired.message);
+  expect(world.run(`RESTOREDRAFT key 0 draft ${deadlineMs}`)).toBe(stagingKeyExpired.message);
 });

@@ -3,9 +3,9 @@
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { utf8 } from "../../../../src/base/index.ts";
 import {
-  addToDraftCommand,
+  addToStagingKeyCommand,
   targetChanged,
-} from "../../../../src/protocols/redis/commands/collections/drafts.ts";
+} from "../../../../src/protocols/redis/commands/keys/staging.ts";
 import { partsOf } from "../../../../src/protocols/redis/executor/chunked/result-rows.ts";
 import {
   startTestCluster,
@@ -172,9 +172,9 @@ it("keeps the order of a pipeline, and serves who waits for the target", async (
 
 it("loses no write to a target that is also a source", async () => {
   await client.send("COPY z total");
-  const { execute } = addToDraftCommand;
+  const { execute } = addToStagingKeyCommand;
   let written: Promise<Value> | undefined;
-  using _ = vi.spyOn(addToDraftCommand, "execute").mockImplementation((context, args) => {
+  using _ = vi.spyOn(addToStagingKeyCommand, "execute").mockImplementation((context, args) => {
     written ??= other.send("ZADD total 5 late");
     return execute(context, args);
   });
@@ -209,9 +209,9 @@ it("does not bring back what FLUSHDB has removed meanwhile", async () => {
   const [own, flusher] = await Promise.all([connect(), connect()]);
   await own.send("COPY s s DB 4");
   await Promise.all([own, flusher].map((each) => each.send("SELECT 4")));
-  const { execute } = addToDraftCommand;
+  const { execute } = addToStagingKeyCommand;
   let flushed: Promise<Value> | undefined;
-  using _ = vi.spyOn(addToDraftCommand, "execute").mockImplementation((context, args) => {
+  using _ = vi.spyOn(addToStagingKeyCommand, "execute").mockImplementation((context, args) => {
     flushed ??= flusher.send("FLUSHDB");
     return execute(context, args);
   });

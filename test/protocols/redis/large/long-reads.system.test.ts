@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { finish, nobody, utf8 } from "../../../../src/base/index.ts";
 import type { QuorateNode } from "../../../../src/node/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { writtenInSteps } from "../../../../src/protocols/redis/commands/long-reads.ts";
+import { encodeInChunks } from "../../../../src/protocols/redis/commands/long-reads.ts";
 import { GroupPages } from "../../../../src/protocols/redis/commands/streams/group-pages.ts";
 import type { Executor } from "../../../../src/protocols/redis/index.ts";
 import { ReplyWriter } from "../../../../src/protocols/redis/resp/reply-writer.ts";
@@ -159,7 +159,7 @@ it("writes doubles, nulls and maps for both versions across the chunks of a repl
     const map = new MapReply(Array.from({ length: 2 * (at % 7) }, () => double));
     return [double, null, [double, nullArray, -at], utf8(`$-1\r\n${at}`), map][at % 5] as Reply;
   });
-  expect(encoded(finish(writtenInSteps(items)))).toEqual(encoded(items));
+  expect(encoded(finish(encodeInChunks(items)))).toEqual(encoded(items));
 });
 
 it.each([1e9, 100])("combines sets (at most %d members at once)", async (atOnce) => {

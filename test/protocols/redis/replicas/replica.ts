@@ -3,7 +3,7 @@
 
 import { expect, vi } from "vitest";
 import { newestFeatureLevel } from "../../../../src/base/index.ts";
-import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
+import { redisTransactionWith } from "../../../../src/protocols/redis/commands/execution/transaction.ts";
 import { scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { utf8 } from "../../../../src/base/index.ts";
-import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
+import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { exhausted } from "../../../../src/protocols/redis/commands/limits.ts";
 import { scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
 import { libraryBytes } from "../../../../src/protocols/redis/rdb/libraries.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { emptyBytes, newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
-import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
+import { redisTransactionWith } from "../../../../src/protocols/redis/commands/execution/transaction.ts";
 import { scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts";
 import { ErrorReply, type Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";

@@ -2,7 +2,7 @@
 
 import { expect } from "vitest";
 import { newestFeatureLevel } from "../../../../src/base/index.ts";
-import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
+import { redisTransactionWith } from "../../../../src/protocols/redis/commands/execution/transaction.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { transactInParts } from "../../../../src/state/apply/data-operation.ts";

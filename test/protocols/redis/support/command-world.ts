@@ -1,14 +1,14 @@
 // Runs commands on a data store in memory, without a server.
 
 import { fromUtf8, utf8 } from "../../../../src/base/index.ts";
-import { Turns } from "../../../../src/protocols/redis/commands/blocking/turns.ts";
-import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
+import { BlockingAttempts } from "../../../../src/protocols/redis/commands/blocking/attempts.ts";
+import type { WaitQueueChanges } from "../../../../src/protocols/redis/commands/blocking/wait-queues.ts";
 import { isWrite } from "../../../../src/protocols/redis/commands/command.ts";
 import {
   Execution,
   type KeyEvent,
   type PlacedMessage,
-} from "../../../../src/protocols/redis/commands/execution.ts";
+} from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import type { CalledCommands } from "../../../../src/protocols/redis/commands/scripts/called-commands.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
@@ -108,16 +108,19 @@ export class CommandWorld {
   }
 
   /** What a transaction does for clients that wait. */
-  takeTurns(request: Partial<RedisTransaction>): { replies: Reply[]; lines: LineNews | undefined } {
+  takeTurns(request: Partial<RedisTransaction>): {
+    replies: Reply[];
+    queueChanges: WaitQueueChanges | undefined;
+  } {
     return this.store.transact((transaction) => {
       const keySpace = new KeySpace(transaction, transaction);
       const execution = new Execution(keySpace, this.nowMs, this.#seed++, scriptRuntime, this);
-      const turns = Turns.of(RedisTransaction.create(request), keySpace, execution);
+      const turns = BlockingAttempts.of(RedisTransaction.create(request), keySpace, execution);
       const replies = (request.commands ?? []).map((_, at) => turns?.take(at) ?? null);
-      const lines = turns?.news();
+      const queueChanges = turns?.changes();
       keySpace.flush();
       this.events = execution.events;
-      return { replies, lines };
+      return { replies, queueChanges };
     }).value;
   }
 

@@ -4,12 +4,12 @@
 import { setImmediate } from "node:timers/promises";
 import type { Caller } from "../../../../src/base/index.ts";
 import { realClock } from "../../../../src/node/real-clock.ts";
-import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
+import type { WaitQueueChanges } from "../../../../src/protocols/redis/commands/blocking/wait-queues.ts";
 import { type Command, isWrite } from "../../../../src/protocols/redis/commands/command.ts";
 import type {
   KeyEvent,
   PlacedMessage,
-} from "../../../../src/protocols/redis/commands/execution.ts";
+} from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import { usageOf } from "../../../../src/protocols/redis/commands/keys/memory-usage.ts";
 import type {
@@ -139,7 +139,11 @@ export class MemoryData
 
   #tellLines(request: Partial<RedisTransaction>): void {
     void setImmediate().then(() => {
-      this.#tell({ events: [], messages: [], lines: this.world.takeTurns(request).lines });
+      this.#tell({
+        events: [],
+        messages: [],
+        queueChanges: this.world.takeTurns(request).queueChanges,
+      });
     });
   }
 
@@ -156,7 +160,7 @@ export class MemoryData
     const messages: PlacedMessage[] = [...given];
     const events: KeyEvent[] = [];
     const eventEnds: number[] = [];
-    let lines: LineNews | undefined;
+    let queueChanges: WaitQueueChanges | undefined;
     const called: Changes["called"][] = [];
     const replies = batch.map((command, at) => {
       const { databaseIndex, name, args, ticket } = command;
@@ -169,7 +173,7 @@ export class MemoryData
         const waiters = [{ commandIndex: 0, member: this.memberStart, ticket }];
         const taken = this.world.takeTurns({ commands: [command], waiters });
         reply = taken.replies[0] as Reply;
-        lines = taken.lines;
+        queueChanges = taken.queueChanges;
       }
       for (const message of this.world.messages) {
         messages.push({ ...message, eventCount: events.length + (message.eventCount ?? 0) });
@@ -183,7 +187,7 @@ export class MemoryData
     for (const { databaseIndex, key } of events) {
       this.#changes.set(nameOf(databaseIndex, key), ++this.#changeCount);
     }
-    const changes = { events, messages, eventEnds, lines };
+    const changes = { events, messages, eventEnds, queueChanges };
     this.#tell(changes);
     batch.forEach((_, at) => onExecuted?.(at, changes, at, called[at]));
     return replies;

@@ -1,4 +1,4 @@
-// ACL SETUSER and DELUSER: each is one entry of the log.
+// ACL SETUSER and DELUSER. Each is one log entry.
 
 import { isUtf8 } from "node:buffer";
 import { expectKind } from "../../../../admission/index.ts";

@@ -1,11 +1,11 @@
-// ACL: who the client is, which users there are and what they may do.
+// ACL: reports the client's user, the users, their permissions and the denials.
 
 import { randomBytes } from "node:crypto";
 import { concatBytes, fromUtf8Exactly, nobody, utf8 } from "../../../../base/index.ts";
 import type { AuthReader } from "../../../../node/handle.ts";
 import { describeUser, listUsers, userNames, userOf } from "../../acl/acl-users.ts";
 import { defaultUser } from "../../acl/client-access.ts";
-import { aclOf } from "../../commands/acl.ts";
+import { aclOf } from "../../commands/permissions/acl.ts";
 import { optionOf, parseCount } from "../../commands/arguments/arguments.ts";
 import {
   allCategories,
@@ -26,13 +26,15 @@ import {
 } from "../command.ts";
 import type { Services } from "../services.ts";
 import { deleteUsers, setUser } from "./acl-changes.ts";
-import { missingRight } from "./missing-right.ts";
+import { missingPermission } from "./missing-permission.ts";
 
 const deniedShownDefault = 10;
 const passwordBitsDefault = 256;
 const passwordBitsMax = 4_096;
 
-/** With all changes that any member has acknowledged. These may take away the right to ask. */
+/**
+ * A linearizable read of the users. The changes that it brings may revoke the permission to ask.
+ */
 async function currentUsers(
   session: Session,
   subcommand: string,
@@ -82,14 +84,14 @@ async function dryRun(
   const acl = auth.enabled || user !== defaultUser ? aclOf(auth, user) : undefined;
   const missing =
     acl === undefined
-      ? missingRight(
+      ? missingPermission(
           auth,
           session.databaseIndex,
           { user, authRevision: auth.revision },
           entry,
           args,
         )
-      : acl.missingRight(spec, args);
+      : acl.missingPermission(spec, args);
   if (missing === undefined) {
     return "OK";
   }

@@ -2,14 +2,14 @@
 
 import { emptyBytes, utf8 } from "../../../../base/index.ts";
 import type { Denial } from "../../acl/acl-log.ts";
-import { AclDenial, type MissingRight } from "../../commands/acl-denial.ts";
+import { AclDenial, type MissingPermission } from "../../commands/permissions/denial.ts";
 import { latin1 } from "../../commands/arguments/arguments.ts";
 import type { ErrorReply } from "../../resp/reply.ts";
 import type { DenialListener, SentCommand } from "../../session/command-recorder.ts";
 import type { Session } from "../../session/session.ts";
 import { describeClient } from "../clients/client-list.ts";
 import type { Context } from "../command.ts";
-import { missingRight } from "./missing-right.ts";
+import { missingPermission } from "./missing-permission.ts";
 
 /** Of a name. */
 const keptBytesMax = 128;
@@ -37,7 +37,11 @@ export class DenialRecorder implements DenialListener {
     }
   }
 
-  onMissing(session: Session, { reason, name }: MissingRight, context: Denial["context"]): void {
+  onMissing(
+    session: Session,
+    { reason, name }: MissingPermission,
+    context: Denial["context"],
+  ): void {
     const user = kept(utf8(session.access.user));
     this.#add(session, { reason, object: kept(name), context, user });
   }
@@ -96,6 +100,6 @@ function deniedName(
 ): Pick<Denial, "reason" | "object"> | undefined {
   const entry = commands.get(utf8(name));
   const missing =
-    entry && missingRight(node.auth, session.databaseIndex, session.caller, entry, args);
+    entry && missingPermission(node.auth, session.databaseIndex, session.caller, entry, args);
   return missing && { reason: missing.reason, object: kept(missing.name) };
 }

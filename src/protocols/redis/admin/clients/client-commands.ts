@@ -1,4 +1,4 @@
-// CLIENT: what connections there are, and how the member treats them.
+// CLIENT: lists connections and changes their settings.
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import { optionOf, syntaxError } from "../../commands/arguments/arguments.ts";

@@ -1,4 +1,4 @@
-// The line that CLIENT LIST and CLIENT INFO give for a connection.
+// Formats a connection for CLIENT LIST and CLIENT INFO.
 
 import { fromUtf8 } from "../../../../base/index.ts";
 import { optionOf } from "../../commands/arguments/arguments.ts";

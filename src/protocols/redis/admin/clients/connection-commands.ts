@@ -1,4 +1,4 @@
-// Commands about the connection itself: who the client is and how it speaks.
+// AUTH, HELLO, PING, ECHO, QUIT, RESET and SELECT.
 
 import { fromUtf8Exactly, QuorateError, utf8 } from "../../../../base/index.ts";
 import { passwordHashOf } from "../../acl/acl-modifiers.ts";

@@ -1,4 +1,4 @@
-// CLIENT LIST, KILL and UNBLOCK: about the clients of all members.
+// CLIENT LIST, KILL and UNBLOCK, which act on the clients of all members.
 
 import { fromUtf8 } from "../../../../base/index.ts";
 import { userOf } from "../../acl/acl-users.ts";

@@ -1,5 +1,5 @@
-// Commands about clients, which every member answers for its own. Behind one address a client does
-// not know on which member another one is, so the member that is asked asks the others.
+// Sends a request to all other members and collects their replies. Behind one address a client does
+// not know on which member another one is, so commands about clients fan out.
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import type { PeerMessaging } from "../../../../node/handle.ts";

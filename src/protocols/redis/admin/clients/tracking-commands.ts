@@ -1,4 +1,4 @@
-// CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: how a client that caches hears of changes.
+// CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: the commands for client-side caching.
 
 import { utf8 } from "../../../../base/index.ts";
 import type { Subcommand } from "../command.ts";

@@ -1,5 +1,5 @@
-// The address of a member that a cluster or sentinel client is sent to. It must take Redis clients,
-// and mean that member where the client is: loopback and 0.0.0.0 mean the client's own machine.
+// Chooses the address of a member that a cluster or sentinel client is sent to. It must take Redis
+// clients, and be reachable from the client: loopback and 0.0.0.0 mean the client's own machine.
 
 import type { Member } from "../../../../node/handle.ts";
 import type { Link } from "../../session/session.ts";
@@ -73,7 +73,7 @@ function isOnContainerHost({ address, localAddress }: Route["link"]): boolean {
   return /[.:]1$/.test(host) || host === splitAddress(localAddress).host;
 }
 
-/** The first that meets most wishes, of which earlier ones count more than all later ones. */
+/** The first that best meets the preferences, of which an earlier one outweighs all later ones. */
 function bestOf<T>(all: readonly T[], wishes: readonly ((each: T) => boolean)[]): T | undefined {
   return wishes.reduce((left, wish) => (left.some(wish) ? left.filter(wish) : left), all)[0];
 }

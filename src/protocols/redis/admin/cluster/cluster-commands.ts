@@ -1,5 +1,5 @@
-// CLUSTER and its companions, so that cluster clients work as plain ones do. All slots belong to
-// the leader; no command moves any.
+// CLUSTER, READONLY, READWRITE, ASKING and ROLE, so that cluster clients work as plain ones do. All
+// slots belong to the leader, and no command moves any.
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import type { Answer } from "../../resp/answer.ts";

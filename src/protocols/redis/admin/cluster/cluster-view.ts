@@ -1,6 +1,6 @@
-// The members of the cluster as Redis clients want to see them: the leader as the master of all
-// slots, the others as its replicas. In truth every member takes every command. Members that
-// serve no Redis clients are left out.
+// Presents the members as a Redis cluster: the leader as the master of all slots, the others as its
+// replicas. In fact every member takes every command. Members that serve no Redis clients are left
+// out.
 
 import { type MemberId, system } from "../../../../base/index.ts";
 import type { NodeHandle } from "../../../../node/handle.ts";

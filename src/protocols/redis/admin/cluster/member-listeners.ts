@@ -1,5 +1,5 @@
-// Where each member takes Redis clients. The member list has only the addresses of etcd's API, so
-// members ask each other.
+// Caches the addresses at which each member takes Redis clients. The member list has only those of
+// etcd's API, so members ask each other.
 
 import { type Clock, fromUtf8, type MemberId } from "../../../../base/index.ts";
 import type { PeerMessaging } from "../../../../node/handle.ts";
@@ -51,7 +51,9 @@ export class MemberListeners {
     await this.#round.done;
   }
 
-  /** A member that has not told, as those of 0.2 do not, is taken to be set up like this one. */
+  /**
+   * A member that has not answered, as those of 0.2 do not, is taken to be set up like this one.
+   */
   of(id: MemberId): readonly Listener[] | "none" {
     if (id === this.#peers.own) {
       return this.own;

@@ -1,8 +1,8 @@
-// WAIT and WAITAOF, for connections and for scripts. They answer at once: a write is acknowledged
-// only when a majority has it on disk, and waiting here would make no other follower catch up.
+// WAIT and WAITAOF. They answer at once: a write is acknowledged only when a majority has it on
+// disk, and waiting would make no other follower catch up.
 
 import { type Args, mustBePositive, parseCount } from "../../commands/arguments/arguments.ts";
-import { askFollowers } from "../../commands/scripts/script-queries.ts";
+import { askFollowers } from "../../commands/scripts/queries.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
   defineSessionCommands,
@@ -42,8 +42,8 @@ function waitCommand(
     flags: ["blocking"],
     categories: ["connection"],
     tips: ["request_policy:all_shards", "response_policy:agg_min"],
-    inScript: ({ surroundings }, args, usesReply) =>
-      wait(args, () => (usesReply ? askFollowers(surroundings) : 0)),
+    inScript: ({ environment }, args, usesReply) =>
+      wait(args, () => (usesReply ? askFollowers(environment) : 0)),
     execute: (_session, args, { node }) => wait(args, () => node.status().safeFollowerCount),
   };
 }

@@ -1,8 +1,8 @@
-// What values a setting takes, and the words in which Redis refuses others.
+// Parsers for the values of settings, with Redis' error texts.
 
 import { normalClasses } from "../../pubsub/keyspace-events.ts";
 
-/** Gives the value as it is shown. Throws SettingError for one that cannot be. */
+/** Returns the value as CONFIG GET shows it. Throws SettingError for an invalid one. */
 export type SettingKind = (given: string) => string;
 
 export class SettingError extends Error {
@@ -15,7 +15,7 @@ export const fixed: SettingKind = () => {
   throw new SettingError("can't set immutable config");
 };
 
-/** Set in another way here, and not to be believed to work by this one. */
+/** For a setting that is made in another way here. Accepting it would suggest that it works. */
 export function elsewhere(advice: string): SettingKind {
   return () => {
     throw new SettingError(advice);

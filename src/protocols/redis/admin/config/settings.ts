@@ -1,6 +1,6 @@
-// The settings of Redis that CONFIG GET and SET know. Tools read and change them, so they are
-// accepted and remembered by this member until it stops. Most change nothing here. Those about the
-// limit of the data are the cluster's: every member knows them, and they outlive restarts.
+// Holds the settings of CONFIG GET and SET. Tools read and change them, so this member accepts and
+// remembers them until it stops. Most change nothing here. Those about the quota are replicated,
+// and survive restarts.
 
 import { ownValue, utf8 } from "../../../../base/index.ts";
 import type { DataLimitsReader, DataStoreSettings } from "../../../../node/handle.ts";
@@ -21,7 +21,7 @@ export class Settings {
   readonly #values = new Map<string, string>();
   readonly #fromFlags: ReadonlyMap<string, string>;
 
-  /** `fromFlags` are told whatever a client has set, since they hold. */
+  /** `fromFlags` are reported whatever a client has set, since they are the ones in effect. */
   constructor(limits: DataLimitsReader, fromFlags: ReadonlyMap<string, string>) {
     this.#limits = limits;
     this.#fromFlags = fromFlags;
@@ -50,7 +50,7 @@ export class Settings {
     }
   }
 
-  /** Names and values in turn. Throws ErrorReply. */
+  /** Names, each followed by its value. Throws ErrorReply. */
   matching(patterns: readonly Uint8Array[]): string[] {
     if (patterns.length > patternsMax) {
       throw new ErrorReply(`ERR more than ${patternsMax} patterns`);
@@ -94,7 +94,9 @@ export class Settings {
   }
 }
 
-/** The longest value that a write may have, with room for its key and the rest of the request. */
+/**
+ * The longest value that a write may have, leaving space for its key and the rest of the request.
+ */
 export function valueBytesMaxOf(writeBytesMax: number): number {
   const bytesMax = Math.min(writeBytesMax, requestBytesMax);
   return bytesMax - Math.min(64 * 1024, Math.ceil(bytesMax / 16));

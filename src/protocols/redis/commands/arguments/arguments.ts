@@ -1,4 +1,4 @@
-// Arguments of commands: numbers and options as Redis reads them, and its errors for what is wrong.
+// Parses options, integers and floats as Redis does, and formats doubles for replies.
 
 import { copyBytes, equalBytes } from "../../../../base/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";

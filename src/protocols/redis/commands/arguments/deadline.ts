@@ -1,11 +1,11 @@
-// Options that give a key a deadline: EX, PX, EXAT, PXAT.
+// Parses the expiry options EX, PX, EXAT and PXAT into deadlines.
 
 import { fromUnixMs } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { integerMax, parseInteger } from "./arguments.ts";
 import type { CommandContext } from "../command.ts";
 
-/** What an option counts in, and from when. */
+/** The unit of an option, and whether it is Unix time or relative to now. */
 export interface TimeUnit {
   readonly milliseconds: bigint;
   readonly isAbsolute: boolean;
@@ -18,7 +18,7 @@ export const timeOptions: Readonly<Record<string, TimeUnit>> = {
   PXAT: { milliseconds: 1n, isAbsolute: true },
 };
 
-/** Beyond every clock, and still stored exactly. */
+/** Later than any clock, and still stored exactly. */
 const deadlineMsMax = BigInt(Number.MAX_SAFE_INTEGER);
 
 export function invalidExpireTime(command: string): string {

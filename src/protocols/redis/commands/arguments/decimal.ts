@@ -1,5 +1,6 @@
-// Sums of INCRBYFLOAT and its kin: exact, so that 0.1 + 0.2 is 0.3. Written without an
-// exponent, with 17 decimals at most. Their range is that of Redis' long double on x86-64.
+// Exact decimal sums for INCRBYFLOAT, HINCRBYFLOAT and INCREX, so that 0.1 + 0.2 is 0.3. They are
+// written without an exponent, with 17 decimals at most. Their range is that of Redis' long double
+// on x86-64.
 
 import { emptyBytes, utf8 } from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";
@@ -15,7 +16,7 @@ const magnitudeMax = (2n ** 64n - 1n) << 16_320n;
 const wholeDigitsMax = 4_933;
 /** Shorter numbers take no more time than the rest of the command. */
 const freeDigits = 40;
-const stepsPerDigit = 4;
+const workPerDigit = 4;
 
 /** `digits` is the number without its point, which stands before the last `decimals` digits. */
 interface Decimal {
@@ -88,7 +89,7 @@ function parse(text: string, work: Work): Decimal | undefined {
   const [whole, fraction = ""] = number.split(".") as [string, string?];
   const decimals = fraction.length - Number(exponent);
   const zeroCount = Math.min(Math.max(0, -decimals), wholeDigitsMax);
-  work.spend(Math.max(0, text.length + zeroCount - freeDigits) * stepsPerDigit);
+  work.spend(Math.max(0, text.length + zeroCount - freeDigits) * workPerDigit);
   const magnitude = BigInt(whole.replace(/^[+-]/, "") + fraction);
   const digits = whole.startsWith("-") ? -magnitude : magnitude;
   if (digits === 0n || decimals > number.length + decimalsMax) {
@@ -106,7 +107,7 @@ function scaled({ digits, decimals }: Decimal, wanted: number): bigint {
   return digits * 10n ** BigInt(wanted - decimals);
 }
 
-/** Cut to what is written. */
+/** Rounded to the decimals that are written. */
 function rounded({ digits, decimals }: Decimal): Decimal {
   const excess = decimals - decimalsMax;
   if (excess <= 0) {

@@ -1,11 +1,11 @@
-// Numbers with a fraction, in arguments and in stored values. Redis reads them with C's `strtod`,
-// and what it accepts of that depends on the place.
+// Parses floating-point numbers in arguments and stored values. Redis uses C's `strtod`, and
+// accepts different forms of it for scores, range bounds, sort weights and timeouts.
 
 import { utf8 } from "../../../../base/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { floatOf, integerMax, latin1, notAFloat } from "./arguments.ts";
 
-/** Undefined is for what is no such number. */
+/** Each parser returns undefined for invalid text. */
 export interface FloatSyntax {
   /** A score, a weight or a coordinate. */
   double(text: Uint8Array): number | undefined;
@@ -49,7 +49,9 @@ function numberOf(text: Uint8Array): number | undefined {
   return floatOf(text, Number.POSITIVE_INFINITY) ?? hexadecimalOf(text);
 }
 
-/** Undefined too where it is beyond a double, or nearer to 0 than `magnitudeMin` without being 0. */
+/**
+ * Undefined too where it is beyond a double, or nearer to 0 than `magnitudeMin` without being 0.
+ */
 function numberInRange(text: Uint8Array, magnitudeMin: number): number | undefined {
   const value = numberOf(text);
   if (value === undefined || (Number.isFinite(value) && Math.abs(value) >= magnitudeMin)) {

@@ -1,4 +1,4 @@
-// Commands that say how many keys follow: LMPOP 2 first second LEFT.
+// Parses `numkeys key [key ...]` and the COUNT option, as in LMPOP 2 first second LEFT.
 
 import { ErrorReply } from "../../resp/reply.ts";
 import { integerOf, optionOf, parseCount, syntaxError } from "./arguments.ts";

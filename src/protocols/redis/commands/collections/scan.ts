@@ -1,4 +1,4 @@
-// What SCAN, HSCAN, SSCAN and ZSCAN have in common: the cursor and the options.
+// Parses the cursor and the options of SCAN, HSCAN, SSCAN and ZSCAN.
 
 import { utf8 } from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";

@@ -1,4 +1,4 @@
-// Distances on the earth as a sphere.
+// Great-circle distances, with deterministic trigonometry.
 //
 // Every member must store the same for GEOSEARCHSTORE, whatever version of Node it runs. Math.sin
 // and its like may differ in the last bit from one version to another, while sums, products and

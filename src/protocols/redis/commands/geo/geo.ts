@@ -1,11 +1,11 @@
-// Positions on the earth, kept as scores of a sorted set: see hash.ts.
+// GEOADD, GEODIST, GEOPOS and GEOHASH. Positions are stored as scores of a sorted set (hash.ts).
 
 import { utf8 } from "../../../../base/index.ts";
 import type { ScoredMember } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import { type Args, optionOf, syntaxError } from "../arguments/arguments.ts";
 import { type Command, type CommandContext, defineCommands } from "../command.ts";
-import { inSlices } from "../long-reads.ts";
+import { inArgumentChunks } from "../long-reads.ts";
 import { scoredMembers } from "../sorted-sets/access.ts";
 import { addMembers, type AddOptions } from "../sorted-sets/sorted-sets.ts";
 import { distanceOf } from "./distance.ts";
@@ -65,7 +65,7 @@ export const geoCommands: readonly Command[] = defineCommands("geo", [
     name: "geopos",
     arity: -2,
     flags: ["readonly"],
-    execute: inSlices("geopos", 1, (context, args) =>
+    execute: inArgumentChunks("geopos", 1, (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined
           ? nullArray
@@ -77,7 +77,7 @@ export const geoCommands: readonly Command[] = defineCommands("geo", [
     name: "geohash",
     arity: -2,
     flags: ["readonly"],
-    execute: inSlices("geohash", 1, (context, args) =>
+    execute: inArgumentChunks("geohash", 1, (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined ? null : utf8(geohashText(position)),
       ),

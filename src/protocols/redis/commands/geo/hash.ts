@@ -1,6 +1,6 @@
-// Positions as scores of a sorted set. Longitude and latitude are 26 bits each: in which column and
-// row of a grid over the earth a position lies. Their bits take turns, so that all positions of a
-// larger cell are one range of scores.
+// Geohashes: encodes a position as the score of a sorted set. Longitude and latitude have 26 bits
+// each, the column and row in a grid over the earth. Their bits are interleaved, so that all
+// positions of a larger cell are one range of scores.
 
 export interface Position {
   readonly longitude: number;

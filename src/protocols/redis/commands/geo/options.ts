@@ -1,4 +1,4 @@
-// The options of commands that search by position.
+// Parses the options of GEOSEARCH and GEORADIUS.
 
 import type { ScoredMembers } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";

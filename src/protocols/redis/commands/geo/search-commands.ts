@@ -1,4 +1,4 @@
-// GEOSEARCH, GEOSEARCHSTORE and the older forms of them that begin with GEORADIUS.
+// GEOSEARCH, GEOSEARCHSTORE and the older GEORADIUS commands.
 
 import { utf8 } from "../../../../base/index.ts";
 import { DoubleReply, type Reply } from "../../resp/reply.ts";
@@ -11,7 +11,7 @@ import {
 } from "../command.ts";
 import { keyAt, keysAfter } from "../key-specs.ts";
 import { membersResult, scoredMembers, storeMembers } from "../sorted-sets/access.ts";
-import { findMembers, type FoundMember, listMembers } from "./found.ts";
+import { findMembers, type FoundMember, listMembers } from "./results.ts";
 import { positionOf } from "./hash.ts";
 import { parseSearch, type SearchForm, type SearchOptions } from "./options.ts";
 

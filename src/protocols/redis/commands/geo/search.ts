@@ -44,13 +44,13 @@ const around = [
 function estimatedCostOf({ latitude }: Position, shape: Shape): Position {
   const [width, height] =
     "radius" in shape ? [shape.radius, shape.radius] : [shape.width / 2, shape.height / 2];
-  const reach = toDegrees(angleOf(height));
+  const extent = toDegrees(angleOf(height));
   // Degrees of longitude are shortest where the shape is nearest to a pole.
-  const farthest = Math.abs(latitude) + reach;
+  const farthest = Math.abs(latitude) + extent;
   const chord = farthest < 90 ? sine(Math.min(angleOf(width), Math.PI) / 2) : 1;
   const ratio = chord / cosine(toRadians(Math.min(farthest, 90)));
   return {
-    latitude: reach,
+    latitude: extent,
     longitude: ratio < 1 ? toDegrees(2 * arcsine(ratio)) : 2 * longitudeMax,
   };
 }
@@ -59,7 +59,7 @@ function estimatedCostOf({ latitude }: Position, shape: Shape): Position {
 function bitsFor(radius: number, latitude: number): number {
   const equatorHalf = 20037726.37;
   let bits = -1;
-  for (let reach = radius; reach < equatorHalf && bits < 2 * bitsMax; reach *= 2) {
+  for (let extent = radius; extent < equatorHalf && bits < 2 * bitsMax; extent *= 2) {
     bits++;
   }
   const poleward = Math.abs(latitude) > 80 ? 2 : Math.abs(latitude) > 66 ? 1 : 0;
@@ -92,10 +92,10 @@ function spanOf(value: number, from: number, to: number, max: number, bits: numb
 /** Ranges of scores, [start, end). */
 function cellsOf(center: Position, shape: Shape): (readonly [number, number])[] {
   const { longitude, latitude } = center;
-  const reach = estimatedCostOf(center, shape);
-  const south = Math.max(-latitudeMax, latitude - reach.latitude);
-  const north = Math.min(latitudeMax, latitude + reach.latitude);
-  const [west, east] = [longitude - reach.longitude, longitude + reach.longitude];
+  const extent = estimatedCostOf(center, shape);
+  const south = Math.max(-latitudeMax, latitude - extent.latitude);
+  const north = Math.min(latitudeMax, latitude + extent.latitude);
+  const [west, east] = [longitude - extent.longitude, longitude + extent.longitude];
   const radius =
     "radius" in shape ? shape.radius : Math.sqrt(shape.width ** 2 + shape.height ** 2) / 2;
   let bits = bitsFor(radius, latitude);

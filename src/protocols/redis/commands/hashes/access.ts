@@ -1,4 +1,4 @@
-// How commands get at a hash, and tell what they have removed.
+// Opens a hash for reading or writing, and emits the events for removed fields.
 
 import type { HashFields } from "../../../../state/keyspace/index.ts";
 import { interleave, type Reply } from "../../resp/reply.ts";
@@ -19,7 +19,7 @@ export function changedHash(context: CommandContext, key: Uint8Array): HashField
   return hashOf(context, key);
 }
 
-/** Tells that fields are gone, and the key with the last one. */
+/** Emits the event for removed fields, and "del" if they were the last. */
 export function notifyRemoval(
   { database, notify }: CommandContext,
   event: string,

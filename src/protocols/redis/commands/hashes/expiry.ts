@@ -1,4 +1,4 @@
-// Deadlines of the fields of a hash: HEXPIRE and its kin, and reads and writes that set them.
+// Expiry of hash fields: the HEXPIRE and HTTL commands, HPERSIST, HGETEX, HSETEX and HGETDEL.
 
 import { type HashField, type HashFields, toUnixMs } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -32,7 +32,7 @@ const millisecondsFromNow = timeOptions["PX"] as TimeUnit;
 const secondsSince1970 = timeOptions["EXAT"] as TimeUnit;
 const millisecondsSince1970 = timeOptions["PXAT"] as TimeUnit;
 
-/** What has become of fields, so that it is told once in the end. */
+/** Collects changes of fields, so that each event is emitted once. */
 class FieldChanges {
   readonly #context: CommandContext;
   readonly #key: Uint8Array;

@@ -1,5 +1,5 @@
-// Arguments of the commands that give fields of a hash a deadline: options in any order, and
-// FIELDS with a number and as many fields.
+// Parses the arguments of the commands for field expiry: options in any order, and `FIELDS
+// numfields field [field ...]`.
 
 import { fromUtf8 } from "../../../../base/index.ts";
 import { fromUnixMs } from "../../../../state/keyspace/index.ts";
@@ -58,9 +58,9 @@ export interface FieldSyntax {
   readonly choices: readonly ChoiceSyntax[];
   /** EX, PX, EXAT and PXAT count as options of the first group. */
   readonly hasTime: boolean;
-  /** 1 for fields alone, 2 for fields and values in turn. */
+  /** 1 for fields alone, 2 for pairs of field and value. */
   readonly argsPerField: 1 | 2;
-  /** The answer for a number of fields that is none. */
+  /** The error for an invalid number of fields. */
   readonly badCount: string;
 }
 

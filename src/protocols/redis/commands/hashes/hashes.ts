@@ -1,4 +1,4 @@
-// Hashes: fields and their values.
+// Hash commands: HSET, HGET, HGETALL, HSCAN and the others without field expiry.
 
 import { utf8 } from "../../../../base/index.ts";
 import type {
@@ -21,8 +21,7 @@ import {
   syntaxError,
 } from "../arguments/arguments.ts";
 import { addSummands, parseSummand, zeroSummand } from "../arguments/decimal.ts";
-import { type Sample, sampleLong } from "../collections/random-long.ts";
-import { parseRandomCount, randomRanks } from "../collections/random-ranks.ts";
+import { parseRandomCount, randomRanks, type Sample, sampleLong } from "../collections/sampling.ts";
 import { emptyScan, parseCursor, parseScanOptions, takeFlag } from "../collections/scan.ts";
 import {
   type Command,
@@ -30,7 +29,7 @@ import {
   type CommandDefinition,
   defineCommands,
 } from "../command.ts";
-import { filledBy, inSlices } from "../long-reads.ts";
+import { filledBy, inArgumentChunks } from "../long-reads.ts";
 import { changedHash, fieldsWithValues, hashOf, notifyRemoval } from "./access.ts";
 
 function hset(name: string, reply: (added: number) => Reply) {
@@ -306,7 +305,12 @@ export const hashCommands: readonly Command[] = defineCommands("hash", [
     keys: "RO",
     execute: onField((field) => field?.value.length ?? 0),
   },
-  { name: "hmget", arity: -3, flags: ["readonly", "fast"], execute: inSlices("hmget", 1, hmget) },
+  {
+    name: "hmget",
+    arity: -3,
+    flags: ["readonly", "fast"],
+    execute: inArgumentChunks("hmget", 1, hmget),
+  },
   {
     name: "hlen",
     arity: 2,

@@ -1,15 +1,14 @@
-// PFADD, PFCOUNT, PFMERGE: counting different elements in 12 kB, with an error of about 0.8 %.
+// PFADD, PFCOUNT and PFMERGE: cardinality estimates in 12 kB, with an error of about 0.8 %.
 
 import { totalLength } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import type { Args } from "../arguments/arguments.ts";
 import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { keyAt, keysAt } from "../key-specs.ts";
-import { rememberedEstimate } from "./estimates.ts";
 import { HyperLogLog, isHyperLogLog, registersMax } from "./registers.ts";
 
 /** To look at all registers of one. */
-const stepsPerPass = registersMax / 2;
+const workPerPass = registersMax / 2;
 
 function read({ database }: CommandContext, key: Uint8Array): HyperLogLog | undefined {
   return parse(database.string(key));
@@ -52,8 +51,36 @@ function pfadd({ database, notify, work }: CommandContext, args: Args): Reply {
 }
 
 function unionOf(context: CommandContext, keys: Args): HyperLogLog {
-  context.work.spend((keys.length + 2) * stepsPerPass);
+  context.work.spend((keys.length + 2) * workPerPass);
   return HyperLogLog.unionOf(keys.map((key) => read(context, key) ?? new HyperLogLog()));
+}
+
+/** Shorter ones take little time, and a block may have hundreds of them. */
+const rememberedBytesMin = 256;
+
+/**
+ * Caches what PFCOUNT has estimated, by buffer and offset. Redis stores that in the value, which
+ * here would make a write of each read. A committed value is a view of its history block, in which
+ * it never changes, so its estimate goes when the block leaves memory.
+ */
+const estimates = new WeakMap<ArrayBufferLike, Map<number, number>>();
+
+/** Not for what a transaction has written: after a rollback another value takes its place. */
+function rememberedEstimate(
+  committed: Uint8Array,
+  estimate: (bytes: Uint8Array) => number,
+): number {
+  if (committed.length < rememberedBytesMin) {
+    return estimate(committed);
+  }
+  const { buffer, byteOffset } = committed;
+  const ofBuffer = estimates.get(buffer) ?? new Map<number, number>();
+  let count = ofBuffer.get(byteOffset);
+  if (count === undefined) {
+    count = estimate(committed);
+    estimates.set(buffer, ofBuffer.set(byteOffset, count));
+  }
+  return count;
 }
 
 function estimateOf(bytes: Uint8Array | undefined): number {

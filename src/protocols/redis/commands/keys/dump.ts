@@ -12,7 +12,7 @@ import type { Args } from "../arguments/arguments.ts";
 import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { streamOf } from "../streams/access.ts";
 import { dumpLongStream, streamValue } from "../streams/dump.ts";
-import { dumpLarge } from "./dump-large.ts";
+import { dumpLarge } from "./dump-chunked.ts";
 
 export function valueOf(
   { database, keySpace }: Pick<CommandContext, "database" | "keySpace">,

@@ -1,4 +1,4 @@
-// When keys expire: EXPIRE, TTL and their relatives.
+// Expiry of keys: the EXPIRE and TTL commands, and PERSIST.
 
 import { fromUtf8 } from "../../../../base/index.ts";
 import { toUnixMs } from "../../../../state/keyspace/index.ts";

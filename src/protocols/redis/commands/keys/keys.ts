@@ -1,4 +1,4 @@
-// Commands that treat keys of all types alike: delete, rename, copy, and whole databases.
+// Generic commands on keys and databases: DEL, EXISTS, TYPE, RENAME, COPY, MOVE, FLUSHDB, SWAPDB.
 
 import { emptyBytes, equalBytes } from "../../../../base/index.ts";
 import { databasesMax } from "../../../../state/keyspace/index.ts";
@@ -20,8 +20,8 @@ import {
   type StoredResult,
 } from "../command.ts";
 import { keyAt, keysAt } from "../key-specs.ts";
-import { filledBy, inSlices } from "../long-reads.ts";
-import { rangeOfKey } from "../rights.ts";
+import { filledBy, inArgumentChunks } from "../long-reads.ts";
+import { rangeOfKey } from "../permissions/roles.ts";
 
 const sameObjects = "ERR source and destination objects are the same";
 const noSuchDatabase = "ERR DB index is out of range";
@@ -228,7 +228,7 @@ export const keyCommands: readonly Command[] = defineCommands("generic", [
     keys: [keysAt(1, -1, "RO")],
     tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
     keyUse: "lookup",
-    execute: inSlices("exists", 0, exists),
+    execute: inArgumentChunks("exists", 0, exists),
   },
   {
     name: "touch",
@@ -236,7 +236,7 @@ export const keyCommands: readonly Command[] = defineCommands("generic", [
     flags: ["readonly", "fast"],
     keys: [keysAt(1, -1, "RO")],
     tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-    execute: inSlices("touch", 0, exists),
+    execute: inArgumentChunks("touch", 0, exists),
   },
   {
     name: "type",

@@ -1,4 +1,4 @@
-// Which keys there are: SCAN, KEYS, RANDOMKEY, DBSIZE.
+// SCAN, KEYS, RANDOMKEY and DBSIZE.
 
 import { release03Level, totalLength, utf8 } from "../../../../base/index.ts";
 import type { Database } from "../../../../state/keyspace/index.ts";
@@ -8,16 +8,21 @@ import { BulkStrings } from "../../resp/bulk-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { type Args, latin1 } from "../arguments/arguments.ts";
 import { parseCursor, parseScanOptions } from "../collections/scan.ts";
-import { type Command, type CommandContext, defineCommands, type Moment } from "../command.ts";
+import {
+  type Command,
+  type CommandContext,
+  defineCommands,
+  type ReadSnapshot,
+} from "../command.ts";
 import { tooLarge } from "../limits.ts";
 
 type Scanned = [cursor: Uint8Array, keys: Args];
 
 /** Keys that KEYS reads in one go. */
 const pageKeys = 1000;
-/** And in one step. */
-const stepKeys = utf8("4096");
-/** Of the keys that it finds in steps. */
+/** Keys in one chunk of a long read. */
+const chunkKeys = utf8("4096");
+/** Of the keys that KEYS finds in chunks. */
 const foundBytesMax = 256 * 1024 * 1024;
 /** Draws of RANDOMKEY, each of which may meet a key that has just expired. */
 const drawsMax = 100;
@@ -45,18 +50,19 @@ function keys({ database, work, deferring }: CommandContext, args: Args): Reply 
     return database.has(glob.literal) ? [glob.literal] : [];
   }
   if (deferring !== undefined && database.keyCount > deferring.elementsAtOnceMax) {
-    const steps = (moment: Moment): ReadSteps<Reply> => keysInSteps(moment, args[0] as Uint8Array);
-    return deferring.defer({ elementCount: database.keyCount, steps });
+    const chunks = (snapshot: ReadSnapshot): ReadSteps<Reply> =>
+      keysInChunks(snapshot, args[0] as Uint8Array);
+    return deferring.defer({ elementCount: database.keyCount, chunks });
   }
   return [...allKeys(database, glob)];
 }
 
-function* keysInSteps(moment: Moment, pattern: Uint8Array): ReadSteps<Reply> {
+function* keysInChunks(snapshot: ReadSnapshot, pattern: Uint8Array): ReadSteps<Reply> {
   const found = new BulkStrings("array");
   let foundBytes = 0;
   let cursor = utf8("0");
   do {
-    const [next, names] = yield* scanStep(moment, cursor, utf8("MATCH"), pattern);
+    const [next, names] = yield* scanChunk(snapshot, cursor, utf8("MATCH"), pattern);
     names.forEach((name) => found.add(name, 0, name.length));
     foundBytes += totalLength(names);
     if (foundBytes > foundBytesMax) {
@@ -86,16 +92,16 @@ function randomkey({ database, random, deferring }: CommandContext): Reply {
   }
   // Nearly all have expired, and will soon be removed.
   if (deferring !== undefined && keyCount > deferring.elementsAtOnceMax) {
-    return deferring.defer({ elementCount: keyCount, steps: firstKeyInSteps });
+    return deferring.defer({ elementCount: keyCount, chunks: firstKeyInChunks });
   }
   const first = allKeys(database).next();
   return first.done === true ? null : first.value;
 }
 
-function* firstKeyInSteps(moment: Moment): ReadSteps<Reply> {
+function* firstKeyInChunks(snapshot: ReadSnapshot): ReadSteps<Reply> {
   let cursor = utf8("0");
   do {
-    const [next, [first]] = yield* scanStep(moment, cursor);
+    const [next, [first]] = yield* scanChunk(snapshot, cursor);
     if (first !== undefined) {
       return first;
     }
@@ -104,8 +110,12 @@ function* firstKeyInSteps(moment: Moment): ReadSteps<Reply> {
   return null;
 }
 
-function* scanStep(moment: Moment, cursor: Uint8Array, ...options: Args): ReadSteps<Scanned> {
-  return (yield* moment.run("scan", [cursor, utf8("COUNT"), stepKeys, ...options])) as Scanned;
+function* scanChunk(
+  snapshot: ReadSnapshot,
+  cursor: Uint8Array,
+  ...options: Args
+): ReadSteps<Scanned> {
+  return (yield* snapshot.run("scan", [cursor, utf8("COUNT"), chunkKeys, ...options])) as Scanned;
 }
 
 export const listingCommands: readonly Command[] = defineCommands("generic", [

@@ -1,4 +1,4 @@
-// MEMORY USAGE, for clients and for scripts: about how much a key adds to the size of the data.
+// Estimates for MEMORY USAGE how much a key adds to the size of the data.
 
 import type { Collection, Database } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";

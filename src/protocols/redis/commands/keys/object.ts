@@ -1,4 +1,5 @@
-// OBJECT: how Redis would keep a value. Tools ask for it; here it decides nothing.
+// OBJECT: reports the encoding that Redis would use for a value. Tools ask for it; here it decides
+// nothing.
 
 import { utf8 } from "../../../../base/index.ts";
 import {

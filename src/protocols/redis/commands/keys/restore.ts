@@ -29,7 +29,7 @@ import {
 } from "../arguments/arguments.ts";
 import { invalidExpireTime } from "../arguments/deadline.ts";
 import { call } from "../chunks.ts";
-import { draftExpired, draftKey, draftLifeMs } from "../collections/drafts.ts";
+import { stagingKeyExpired, stagingKeyOf, stagingTtlMs } from "./staging.ts";
 import { type Calls, type Command, type CommandContext, defineCommands } from "../command.ts";
 import { tooLarge } from "../limits.ts";
 import { streamOf } from "../streams/access.ts";
@@ -178,37 +178,40 @@ function restoreWith(context: CommandContext, args: Args, prepare: () => () => v
   return "OK";
 }
 
-/** Throws `draftExpired`. */
-function openDraft({ keySpace, nowMs }: CommandContext, [name, deadline]: Args) {
+/** Throws `stagingKeyExpired`. */
+function openStagingKey({ keySpace, nowMs }: CommandContext, [name, deadline]: Args) {
   const deadlineMs = parseCount(deadline as Uint8Array);
   if (deadlineMs !== 0 && deadlineMs <= nowMs) {
-    throw draftExpired;
+    throw stagingKeyExpired;
   }
-  return { drafts: keySpace.database(transientDatabase), key: draftKey(name as Uint8Array) };
+  return { staging: keySpace.database(transientDatabase), key: stagingKeyOf(name as Uint8Array) };
 }
 
-/** The key, the draft, and a dump of some elements; or offsets and pieces of a string in turn. */
+/**
+ * The key, the staging key, and a dump of some elements; or pairs of an offset and a piece of a
+ * string.
+ */
 function addPart(context: CommandContext, args: Args): Reply {
-  const { drafts, key } = openDraft(context, args.slice(1));
+  const { staging, key } = openStagingKey(context, args.slice(1));
   if (args.length === 4) {
     const part = parseDump(args[3] as Uint8Array, context.work);
-    storeValue({ ...context, database: drafts }, key, part, true);
+    storeValue({ ...context, database: staging }, key, part, true);
   }
   for (let at = 3; at + 1 < args.length; at += 2) {
-    drafts.writeStringPart(key, parseCount(args[at] as Uint8Array), args[at + 1] as Uint8Array);
+    staging.writeStringPart(key, parseCount(args[at] as Uint8Array), args[at + 1] as Uint8Array);
   }
-  const deadlineMs = Math.floor(context.nowMs) + draftLifeMs;
-  drafts.setDeadline(key, deadlineMs);
+  const deadlineMs = Math.floor(context.nowMs) + stagingTtlMs;
+  staging.setDeadline(key, deadlineMs);
   return deadlineMs;
 }
 
-/** As RESTORE, with the draft in place of the dump. */
-function restoreDraft(context: CommandContext, args: Args): Reply {
+/** As RESTORE, with the staging key in place of the dump. */
+function restoreStaged(context: CommandContext, args: Args): Reply {
   return restoreWith(context, args.toSpliced(3, 1), () => {
-    const { drafts, key } = openDraft(context, args.slice(2));
+    const { staging, key } = openStagingKey(context, args.slice(2));
     return () => {
-      if (drafts.has(key)) {
-        drafts.move(key, context.database, args[0] as Uint8Array);
+      if (staging.has(key)) {
+        staging.move(key, context.database, args[0] as Uint8Array);
       }
     };
   });
@@ -274,6 +277,6 @@ export const restoreCommands: readonly Command[] = defineCommands("generic", [
     flags: ["write"],
     traits: ["internal"],
     featureLevel: release03Level,
-    execute: restoreDraft,
+    execute: restoreStaged,
   },
 ]);

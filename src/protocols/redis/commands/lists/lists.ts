@@ -1,4 +1,4 @@
-// Lists: both ends, and elements by index.
+// List commands that work on the ends or by index: LPUSH, LPOP, LRANGE, LTRIM, LSET and the like.
 
 import { ListElements } from "../../../../state/keyspace/index.ts";
 import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
@@ -27,7 +27,7 @@ export function listOf({ database }: CommandContext, key: Uint8Array): ListEleme
   return new ListElements(database.collection(key, "list"));
 }
 
-/** Tells that elements of a list are gone, and the key with the last one. */
+/** Emits the event for removed elements, and "del" if they were the last. */
 export function notifyRemoval(
   { notify }: CommandContext,
   event: string,

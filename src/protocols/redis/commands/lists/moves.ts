@@ -1,4 +1,4 @@
-// Moves from one list to another: LMOVE and RPOPLPUSH of one element, LMOVEM of several.
+// LMOVE, RPOPLPUSH and LMOVEM: moves of elements between lists.
 
 import { ErrorReply, nullArray } from "../../resp/reply.ts";
 import { type Args, optionOf, syntaxError } from "../arguments/arguments.ts";

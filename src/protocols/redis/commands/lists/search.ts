@@ -1,4 +1,4 @@
-// Commands that look for elements of a list by value: LPOS, LREM, LINSERT.
+// LPOS, LREM and LINSERT: list commands that search by value.
 
 import {
   type ElementSearch,
@@ -57,7 +57,7 @@ function parseSearchOptions(args: Args): SearchOptions {
 
 /** What LPOS has found so far. */
 class Search {
-  /** Behind this position it must go on. */
+  /** Where the next chunk resumes. */
   pausedAt: Uint8Array | undefined;
   readonly #value: Uint8Array;
   readonly #options: SearchOptions;
@@ -118,15 +118,15 @@ function lpos({ database, deferring }: CommandContext, args: Args): Reply {
 }
 
 function restOf(search: Search, key: Uint8Array, stepRows: number): LongRead {
-  const step = ({ database }: CommandContext): Matches => {
+  const chunk = ({ database }: CommandContext): Matches => {
     const list = new ListElements(database.collection(key, "list"));
     return list.search(search.rest(stepRows), search.pausedAt);
   };
   return {
     elementCount: search.leftCount,
-    *steps(moment) {
+    *chunks(snapshot) {
       while (search.pausedAt !== undefined) {
-        search.add(yield* moment.read("own", step));
+        search.add(yield* snapshot.read("own", chunk));
       }
       return search.reply;
     },

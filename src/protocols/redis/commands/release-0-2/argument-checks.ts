@@ -13,7 +13,7 @@ import {
 import type { Command, CommandContext } from "../command.ts";
 import { expireSyntax } from "../hashes/expiry.ts";
 import { parseFieldOptions } from "../hashes/field-options.ts";
-import { parseBit } from "../strings/bitmaps.ts";
+import { parseBit } from "../bitmaps/bitmaps.ts";
 import type { Overrides } from "./override.ts";
 
 /** Where the current command refuses its arguments, `instead` answers or throws. */
@@ -93,7 +93,7 @@ export const argumentChecks: Overrides = {
   hpexpireat: withLaterWords,
   lpos: (current) => withLeastInteger(current, (at) => at > 1),
   lrem: (current) => withLeastInteger(current, (at) => at === 1),
-  // At the quota a script heard of that before it heard of an unknown subcommand.
+  // At the quota a script got OOM for an unknown subcommand that begins like CREATE.
   xgroup: () => ({ isTakenWhenFull: ([subcommand]) => !optionOf(subcommand).startsWith("CREATE") }),
   xread: (current) => onRefusal(current, refusedStreamRead),
   xreadgroup: (current) => onRefusal(current, refusedStreamRead),

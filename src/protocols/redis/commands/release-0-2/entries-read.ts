@@ -2,7 +2,7 @@
 // were trimmed or deleted before the group came to them.
 
 import type { GroupPosition, StreamId } from "../../../../state/keyspace/index.ts";
-import { ReadCounter } from "../streams/reads.ts";
+import { ReadCounter } from "../streams/lag.ts";
 
 export class Release02ReadCounter extends ReadCounter {
   override next({ read }: GroupPosition, id: StreamId): GroupPosition {

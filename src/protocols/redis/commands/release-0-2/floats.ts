@@ -12,12 +12,12 @@ import {
 import type { Command } from "../command.ts";
 import { geoCommands } from "../geo/geo.ts";
 import { geoSearchCommands } from "../geo/search-commands.ts";
-import { sortCommands } from "../keys/sort.ts";
+import { sortCommands } from "../sort/sort.ts";
 import { blockingListCommands } from "../lists/blocking.ts";
 import { blockingSortedSetCommands } from "../sorted-sets/blocking.ts";
 import { rangeCommands } from "../sorted-sets/by-range.ts";
 import { combiningCommands } from "../sorted-sets/combined.ts";
-import { sampleCommands } from "../sorted-sets/sample.ts";
+import { sampleCommands } from "../sorted-sets/pops.ts";
 import { sortedSetCommands } from "../sorted-sets/sorted-sets.ts";
 import type { Overrides } from "./override.ts";
 

@@ -4,10 +4,10 @@
 import type { Failure, OperationParts } from "../../../../node/handle.ts";
 import type { RedisCommand, RedisTransaction } from "../../../../wire/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import type { Execution } from "../execution.ts";
+import type { Execution } from "../execution/execution.ts";
 import { AbortingError } from "../limits.ts";
-import { type CommandResults, plainReads, postponed, replyTo } from "../run-commands.ts";
-import type { Turns } from "../blocking/turns.ts";
+import { type CommandResults, plainReads, postponed, replyTo } from "../execution/run-commands.ts";
+import type { BlockingAttempts } from "../blocking/attempts.ts";
 
 /** Clients must not be told that nothing was done. */
 function demoted(reply: Reply): Reply {
@@ -18,7 +18,7 @@ function demoted(reply: Reply): Reply {
 export function runCommandsSeparately(
   request: RedisTransaction,
   execution: Execution,
-  turns: Turns | undefined,
+  attempts: BlockingAttempts | undefined,
   parts: OperationParts,
 ): CommandResults {
   const { commands, isPipeline, mayEndEarly, messages } = request;
@@ -45,7 +45,7 @@ export function runCommandsSeparately(
     const hasTime: boolean = !isPostponed && execution.hasTime;
     const failure: Failure | undefined = hasTime ? parts.begin(isBrief) : "postponed";
     if (failure === undefined) {
-      replies.push(demoted(turns?.take(at) ?? execution.run(databaseIndex, name, args)));
+      replies.push(demoted(attempts?.take(at) ?? execution.run(databaseIndex, name, args)));
       execution.calledByScripts?.reads.end(at - first);
     } else {
       const reply = isPostponed ? postponed : replyTo(failure);

@@ -1,15 +1,58 @@
-// What scripts have called, for those who watch the commands of a member: the counts of all calls
-// and errors, and the first calls with their arguments.
+// Records what scripts call, for INFO, MONITOR, ACL LOG and client tracking: the counts of all
+// calls and errors, the first calls with their arguments, and the keys that were read.
 
+import { totalLength } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { AclDenial, type MissingRight } from "../acl-denial.ts";
-import { ScriptReads } from "./script-reads.ts";
+import { AclDenial, type MissingPermission } from "../permissions/denial.ts";
+import { type CommandSpec, keysOf } from "../spec.ts";
 
-const linesMax = 100;
+const callsMax = 100;
 /** Of the arguments that are kept. */
-const linesBytesMax = 64 * 1024;
+const callsBytesMax = 64 * 1024;
 
-export interface CalledLine {
+const keptBytesMax = 4 * 1024 * 1024;
+/** What an argument takes beside its bytes, about. */
+const argumentOverheadBytes = 100;
+
+interface Call {
+  readonly command: CommandSpec;
+  readonly args: readonly Uint8Array[];
+}
+
+/**
+ * The keys that scripts have read, for clients that cache their replies. Most scripts have no such
+ * client, so calls are kept as they are, and searched for keys on request.
+ */
+class ScriptReads {
+  /** By the index of the script among the commands. */
+  readonly #ended: (readonly Call[] | "tooMany" | undefined)[] = [];
+  #current: Call[] | "tooMany" | undefined;
+  #sizeBytes = 0;
+
+  add(command: CommandSpec, args: readonly Uint8Array[]): void {
+    this.#sizeBytes += totalLength(args) + args.length * argumentOverheadBytes;
+    this.#current = this.#sizeBytes > keptBytesMax ? "tooMany" : (this.#current ?? []);
+    if (this.#current !== "tooMany") {
+      this.#current.push({ command, args });
+    }
+  }
+
+  /** What was added since the last call belongs to the command at `index`. */
+  end(index: number): void {
+    this.#ended[index] = this.#current;
+    this.#current = undefined;
+  }
+
+  /** Undefined if it has called no command that only reads. */
+  keysOf(index: number): readonly Uint8Array[] | "tooMany" | undefined {
+    const calls = this.#ended[index];
+    return typeof calls === "object"
+      ? calls.flatMap(({ command, args }) => keysOf(command, args))
+      : calls;
+  }
+}
+
+export interface CallRecord {
   readonly databaseIndex: number;
   readonly name: string;
   readonly args: readonly Uint8Array[];
@@ -27,23 +70,23 @@ export class CalledCommands {
   readonly counts = new Map<string, CallCounts>();
   /** How many errors scripts have got, by code; without those that they hand on to their client. */
   readonly errors = new Map<string, number>();
-  readonly lines: CalledLine[] = [];
+  readonly records: CallRecord[] = [];
   /** The first ones, for ACL LOG. */
-  readonly denied: MissingRight[] = [];
+  readonly denied: MissingPermission[] = [];
   readonly reads: ScriptReads = new ScriptReads();
   /** Whether the counts have been added to those of the member. */
   isRecorded = false;
-  #linesBytes = 0;
+  #callsBytes = 0;
   #lastError: ErrorReply | undefined;
 
   /** A call that is executed now. `fullName` has that of the subcommand. */
   add(name: string, databaseIndex: number, args: readonly Uint8Array[], fullName = name): void {
     this.#countsOf(fullName).calls++;
-    if (this.lines.length < linesMax && this.#linesBytes < linesBytesMax) {
+    if (this.records.length < callsMax && this.#callsBytes < callsBytesMax) {
       for (const { length } of args) {
-        this.#linesBytes += length;
+        this.#callsBytes += length;
       }
-      this.lines.push({ databaseIndex, name, args });
+      this.records.push({ databaseIndex, name, args });
     }
   }
 
@@ -58,7 +101,7 @@ export class CalledCommands {
     if (name !== undefined) {
       this.#countsOf(name).rejected++;
     }
-    if (error instanceof AclDenial && this.denied.length < linesMax) {
+    if (error instanceof AclDenial && this.denied.length < callsMax) {
       this.denied.push(error.missing);
     }
     this.#countError(error);

@@ -11,14 +11,14 @@ import { contentOfDump, dumpOf } from "../../rdb/value.ts";
 import { ErrorReply, MapReply, type Reply, SetReply } from "../../resp/reply.ts";
 import { type Args, latin1, optionOf } from "../arguments/arguments.ts";
 import { type Command, type CommandContext, defineCommands, defineContainer } from "../command.ts";
-import { AbortingError, noRoomForCode } from "../limits.ts";
+import { AbortingError, noSpaceForCode } from "../limits.ts";
 import { subcommandSyntaxError } from "../spec.ts";
-import { FunctionLibraries, loadLibrary } from "./functions-libraries.ts";
-import { libraryHeaderOf } from "./script-header.ts";
-import { hostFor, parseScriptArguments, scriptCommand, scriptModeOf } from "./script-runner.ts";
+import { FunctionLibraries, loadLibrary } from "./libraries.ts";
+import { libraryHeaderOf } from "./shebang.ts";
+import { hostFor, parseScriptArguments, scriptCommand, scriptModeOf } from "./runner.ts";
 
-/** Steps for loading what one RESTORE brings. */
-const restoreStepsMax = 50_000_000;
+/** Work units for loading the libraries of one RESTORE. */
+const restoreWorkMax = 50_000_000;
 /** Of what FUNCTION DUMP answers: that of Redis 7.0, which has been the first with functions. */
 const formatVersion = 10;
 
@@ -46,7 +46,7 @@ function load({ keySpace, scripts }: CommandContext, args: Args): Reply {
     throw new ErrorReply(`ERR Unknown option given: ${fromUtf8(unknown)}`);
   }
   if (scripts.isFull) {
-    throw noRoomForCode;
+    throw noSpaceForCode;
   }
   const code = args.at(-1) as Uint8Array;
   const { name } = libraryHeaderOf(code);
@@ -173,13 +173,13 @@ function restore({ keySpace, scripts }: CommandContext, args: Args): Reply {
     );
   }
   if (scripts.isFull) {
-    throw noRoomForCode;
+    throw noSpaceForCode;
   }
   let steps = 0;
   const restored = parseDump(dumped as Uint8Array, keySpace.work).map((code) => {
     const library = loadLibrary(scripts, code);
     steps += library.steps;
-    if (Math.max(steps, scripts.loads.steps) > restoreStepsMax) {
+    if (Math.max(steps, scripts.loads.steps) > restoreWorkMax) {
       throw new AbortingError(
         "ERR loading the libraries takes too many steps; restore fewer at once",
       );

@@ -1,7 +1,7 @@
-// What scripts ask that is not in the replicated state: INFO, and who has subscribed to what. Every
-// member must give a script the same answers, so they come with its entry of the log. A script that
-// misses one goes on with a guess, to find its other queries, and is then rolled back. The member
-// of its client sends it again with the answers (docs/decisions/command-log.md).
+// Answers what scripts ask outside the replicated state: INFO, and who has subscribed to what.
+// Every member must give a script the same answers, so they come with its log entry. A script that
+// misses one goes on with a guess, to find its other queries, and is then rolled back. The client's
+// member proposes it again with the answers.
 
 import type { RedisAnswer } from "../../../../wire/index.ts";
 import { latin1 } from "../arguments/arguments.ts";
@@ -38,7 +38,7 @@ export type QueryResult = Pick<RedisAnswer, "count" | "texts">;
 
 const subjectBytesMax = 4_096;
 export const allChannels: Uint8Array = Uint8Array.of(0x2a);
-/** No entry would have room for the answers to more. */
+/** The answers to more would not fit into a log entry. */
 const queriesMax = 16_384;
 
 const nothing: QueryResult = { count: 0, texts: [] };

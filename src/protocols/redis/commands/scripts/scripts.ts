@@ -14,16 +14,16 @@ import {
   defineCommands,
   defineContainer,
 } from "../command.ts";
-import { noRoomForCode } from "../limits.ts";
-import type { Script } from "./script-engine.ts";
-import { scriptHeaderOf } from "./script-header.ts";
+import { noSpaceForCode } from "../limits.ts";
+import type { Script } from "./engine.ts";
+import { scriptHeaderOf } from "./shebang.ts";
 import {
   hostFor,
   parseScriptArguments,
   type ScriptArguments,
   scriptCommand,
   scriptModeOf,
-} from "./script-runner.ts";
+} from "./runner.ts";
 
 const noScript = "NOSCRIPT No matching script. Please use EVAL.";
 
@@ -57,9 +57,9 @@ function run(
  * @limit scripts: Scripts that are remembered without `SCRIPT LOAD`. Older ones are forgotten.
  */
 const executedMax = 500;
-/** Scripts of which the oldest goes. */
+/** The oldest of a sample of this size is evicted. */
 const sampledScripts = 8;
-/** The mark of one that was given to SCRIPT LOAD. */
+/** The flag in the metadata of a script that was given to SCRIPT LOAD. */
 const loadedFlags = 1;
 
 function store(context: CommandContext, sha1: string, text: Uint8Array, isLoaded: boolean): void {
@@ -120,7 +120,7 @@ function evaluateStored(isReadOnly: boolean): Command["execute"] {
 
 const load: Command["execute"] = (context, [, text = new Uint8Array()]) => {
   if (context.scripts.isFull) {
-    throw noRoomForCode;
+    throw noSpaceForCode;
   }
   const sha1 = context.scripts.engine.sha1Of(text);
   store(context, sha1, text, true);

@@ -1,4 +1,4 @@
-// What sets have in common, together, and apart: SINTER, SUNION, SDIFF, and what stores the result.
+// SINTER, SUNION, SDIFF and their STORE forms.
 
 import { utf8 } from "../../../../base/index.ts";
 import {
@@ -16,7 +16,7 @@ import {
   type CommandContext,
   type CommandDefinition,
   defineCommands,
-  type Moment,
+  type ReadSnapshot,
 } from "../command.ts";
 import { keyAt, keysAt } from "../key-specs.ts";
 import { filledBy } from "../long-reads.ts";
@@ -59,10 +59,13 @@ function difference([first, ...others]: readonly SetMembers[]): Uint8Array[] {
   return (first as SetMembers).all().filter((member) => !others.some((set) => set.has(member)));
 }
 
-/** Is shown the members of a result one by one. */
+/** Receives the members of a result one by one. */
 export type FoundMembers = Pick<ListedMembers, "add" | "replyAfter">;
 
-/** What only reads, for sets of which some are large. Undefined where `Combine` does as well. */
+/**
+ * Combines large sets outside the log, in chunks if need be. Undefined where `Combine` does as
+ * well.
+ */
 export function readLarge(
   context: CommandContext,
   keys: Args,
@@ -91,25 +94,27 @@ export function readLarge(
   const orderedKeys = named.map(({ key }) => key);
   return deferring.defer({
     elementCount,
-    steps: (moment) =>
-      members.replyAfter(lookUp(moment, orderedKeys, algebra === "intersection" ? 1 : 0, members)),
+    chunks: (snapshot) =>
+      members.replyAfter(
+        lookUp(snapshot, orderedKeys, algebra === "intersection" ? 1 : 0, members),
+      ),
   });
 }
 
 /** Adds the members of the first set for which SISMEMBER of all others is `wanted`. */
 function* lookUp(
-  moment: Moment,
+  snapshot: ReadSnapshot,
   [first, ...others]: Args,
   wanted: 0 | 1,
   found: FoundMembers,
 ): ReadSteps<void> {
   let cursor = utf8("0");
   do {
-    const scanned = yield* moment.run("sscan", [first as Uint8Array, cursor, ...scanOptions]);
+    const scanned = yield* snapshot.run("sscan", [first as Uint8Array, cursor, ...scanOptions]);
     let members: Args;
     [cursor, members] = scanned as [Uint8Array, Args];
     for (const key of others) {
-      const answers = (yield* moment.run("smismember", [key, ...members])) as readonly number[];
+      const answers = (yield* snapshot.run("smismember", [key, ...members])) as readonly number[];
       members = members.filter((_, at) => answers[at] === wanted);
     }
     members.forEach((member) => found.add(member, 0, member.length));

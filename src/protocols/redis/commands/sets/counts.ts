@@ -1,4 +1,4 @@
-// How many members sets have in common, together and apart: SINTERCARD, SUNIONCARD, SDIFFCARD.
+// SINTERCARD, SUNIONCARD and SDIFFCARD.
 
 import { SetMembers, unionOf } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
@@ -6,7 +6,7 @@ import { type Args, optionOf, parseCount, syntaxError } from "../arguments/argum
 import { parseNumberedKeys } from "../arguments/numbered-keys.ts";
 import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { numberedKeys } from "../key-specs.ts";
-import { countLarge } from "../sorted-sets/combined-count.ts";
+import { countLarge } from "../sorted-sets/combined-chunked.ts";
 import { Source, withWeights } from "../sorted-sets/combined-sources.ts";
 import { type FoundMembers, intersection, readLarge, setsOf } from "./algebra.ts";
 

@@ -1,5 +1,5 @@
-// Redis keeps a small set of integers sorted, and lists it so. It does not promise that, but
-// applications rely on it for sets of ids. Here members lie by hash, and replies are sorted.
+// Sorts the replies for small sets of integers, as Redis' intset does. Redis does not promise that
+// order, but applications rely on it for sets of ids. Here members are stored by hash.
 
 import { compareBytes, copyOfPart } from "../../../../base/index.ts";
 import type { SetMembers, TakePart } from "../../../../state/keyspace/index.ts";
@@ -46,7 +46,7 @@ export function integersOf(context: CommandContext, set: SetMembers): Uint8Array
   return inListedOrder(context, members);
 }
 
-/** The same order for members that a read is shown one by one. */
+/** The same order for members that a read receives one by one. */
 export class ListedMembers {
   readonly #strings = new BulkStrings("set");
   /** Held back while they may have to be sorted. */
@@ -65,7 +65,7 @@ export class ListedMembers {
     }
   };
 
-  /** Runs the steps of `showing`, which may add members, and then makes the reply. */
+  /** Runs the chunks of `showing`, which may add members, and then makes the reply. */
   *replyAfter<Pause>(showing: Iterable<Pause>): Generator<Pause, Reply, undefined> {
     yield* showing;
     return this.#integers === undefined

@@ -1,22 +1,27 @@
-// Sets: members one by one, and at random.
+// Set commands on one key, and SMOVE.
 
 import { equalBytes, utf8 } from "../../../../base/index.ts";
 import { SetMembers, type TakePart, type Visit } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply, SetReply } from "../../resp/reply.ts";
 import { type Args, mustBePositive, parseCount, syntaxError } from "../arguments/arguments.ts";
-import { type Sample, sampleLong } from "../collections/random-long.ts";
-import { parseRandomCount, randomRank, randomRanks } from "../collections/random-ranks.ts";
+import {
+  parseRandomCount,
+  randomRank,
+  randomRanks,
+  type Sample,
+  sampleLong,
+} from "../collections/sampling.ts";
 import { emptyScan, parseCursor, parseScanOptions, scannedWhole } from "../collections/scan.ts";
 import { type Command, type CommandContext, countBehindKey, defineCommands } from "../command.ts";
 import { keyAt } from "../key-specs.ts";
-import { filledBy, inSlices } from "../long-reads.ts";
+import { filledBy, inArgumentChunks } from "../long-reads.ts";
 import { inListedOrder, integersOf, ListedMembers } from "./integer-sets.ts";
 
 function setOf({ database }: CommandContext, key: Uint8Array | undefined): SetMembers {
   return new SetMembers(database.collection(key as Uint8Array, "set"));
 }
 
-/** Tells that members are gone, and the key with the last one. */
+/** Emits the event for removed members, and "del" if they were the last. */
 function notifyRemoval(
   { notify }: CommandContext,
   event: string,
@@ -182,7 +187,7 @@ export const setCommands: readonly Command[] = defineCommands("set", [
     name: "smismember",
     arity: -3,
     flags: ["readonly", "fast"],
-    execute: inSlices("smismember", 1, (context, [key, ...members]) => {
+    execute: inArgumentChunks("smismember", 1, (context, [key, ...members]) => {
       const set = setOf(context, key);
       return members.map((member) => (set.has(member) ? 1 : 0));
     }),

@@ -1,4 +1,5 @@
-// What all commands on sorted sets share: the members of a key, replies with scores, and events.
+// Opens and replaces sorted sets, builds replies with scores, and emits the events for removed
+// members.
 
 import {
   type Database,
@@ -25,7 +26,7 @@ export function membersReply(members: readonly ScoredMember[], withScores: boole
   return withScores ? new PairsReply(withScoresOf(members)) : members.map(nameOf);
 }
 
-/** After members were removed with `event`: the last one takes the key along. */
+/** Emits the event for removed members, and "del" if they were the last. */
 export function notifyRemoval(
   { database, notify }: CommandContext,
   key: Uint8Array,

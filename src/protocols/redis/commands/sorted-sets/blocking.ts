@@ -13,7 +13,7 @@ import {
   type Wait,
 } from "../command.ts";
 import { memberMove, moveFromEnd, parseMoveCount } from "./moves.ts";
-import { isMaxEnd, popMembers, zmpop } from "./sample.ts";
+import { isMaxEnd, popMembers, zmpop } from "./pops.ts";
 
 function popMember(isMax: boolean) {
   return (context: CommandContext, key: Uint8Array): readonly Reply[] | undefined => {

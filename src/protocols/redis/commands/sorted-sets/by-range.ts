@@ -1,5 +1,4 @@
-// Sorted sets: what stands in a range of ranks, scores or names is returned, counted, stored or
-// removed.
+// The ZRANGE, ZCOUNT and ZREMRANGE commands, by rank, score or name.
 
 import { allScores, type ScoredMembers } from "../../../../state/keyspace/index.ts";
 import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";

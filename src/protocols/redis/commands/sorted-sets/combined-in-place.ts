@@ -1,5 +1,5 @@
-// A union or difference that is stored in one of its sources, as in `ZUNIONSTORE total 2 total
-// today`. Only the members of the other sources are written then, so the target may be of any size.
+// Stores a union or difference in one of its sources, as in `ZUNIONSTORE total 2 total today`. Only
+// the members of the other sources are written then, so the target may be of any size.
 
 import { equalBytes } from "../../../../base/index.ts";
 import { type Algebra, packedElementsMax } from "../../../../state/keyspace/index.ts";

@@ -1,4 +1,5 @@
-// The sorted sets that ZUNION and its kin combine, and plain sets, whose members have the score 1.
+// The weighted inputs of ZUNION, ZINTER and ZDIFF: sorted sets, and plain sets, whose members have
+// the score 1.
 
 import { greatestOf } from "../../../../base/index.ts";
 import {
@@ -45,7 +46,7 @@ export class Source {
     }
   }
 
-  /** May be no number. */
+  /** May be NaN. */
   times(score: number): number {
     return this.ignoresScores ? this.weight : this.weight * score;
   }
@@ -58,7 +59,7 @@ export class Source {
     return this.#set instanceof SetMembers ? walkScored(this.#set) : this.#set.walk();
   }
 
-  /** Shows what `walk` gives. */
+  /** Visits what `walk` gives. */
   visitAll(take: TakeMember): void {
     if (this.#set instanceof SetMembers) {
       this.#set.visitAll((bytes, start, end) => take(bytes, start, end, 1));
@@ -67,7 +68,7 @@ export class Source {
     }
   }
 
-  /** To show the same later; undefined where that cannot be done. */
+  /** A visit that does the same later; undefined where there can be none. */
   visitOf(take: TakeMember): Visit | undefined {
     if (!this.#set.isVisitable) {
       return undefined;

@@ -1,12 +1,11 @@
-// Sorted sets made of several others, or of plain sets, whose members all have the score 1: ZUNION,
-// ZINTER, ZDIFF, what stores their results, and ZINTERCARD.
+// ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD. Members of a plain set have the score
+// 1.
 
 import { compareBytes } from "../../../../base/index.ts";
 import type { Algebra, ScoredMember } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import { parseDouble } from "../arguments/floats.ts";
-import { FoundMembers } from "../collections/found-members.ts";
 import {
   type Command,
   type CommandContext,
@@ -15,9 +14,8 @@ import {
 } from "../command.ts";
 import { keyAt, numberedKeys } from "../key-specs.ts";
 import { membersReply, membersResult, scoredMembers, storeMembers } from "./access.ts";
-import { countLarge } from "./combined-count.ts";
+import { combineInChunks, countLarge } from "./combined-chunked.ts";
 import { inPlaceOf, noteStored } from "./combined-in-place.ts";
-import { combinedInSteps } from "./combined-long.ts";
 import {
   type Aggregate,
   expectCombined,
@@ -29,6 +27,7 @@ import {
   weighted,
   withWeights,
 } from "./combined-sources.ts";
+import { FoundMembers } from "./member-table.ts";
 
 type Combine = (sources: Sources, aggregate: Aggregate) => ScoredMember[];
 
@@ -37,7 +36,7 @@ const negativeLimit = "ERR LIMIT can't be negative";
 
 const aggregates: Readonly<Record<string, Aggregate>> = {
   SUM: (first, second) => numberOr0(first + second),
-  // What is no number changes neither.
+  // NaN changes neither.
   MIN: (first, second) => (second < first ? second : first),
   MAX: (first, second) => (second > first ? second : first),
 };
@@ -214,7 +213,7 @@ function commandsOf(name: string, algebra: Algebra): CommandDefinition[] {
     aggregate: Aggregate,
     withScores: boolean,
   ): Reply => {
-    const long = combinedInSteps(sources, algebra, aggregate, withScores);
+    const long = combineInChunks(sources, algebra, aggregate, withScores);
     return deferring !== undefined && long.elementCount > deferring.elementsAtOnceMax
       ? deferring.defer(long)
       : membersReply(combine(sources, aggregate), withScores);

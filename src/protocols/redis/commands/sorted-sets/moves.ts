@@ -1,4 +1,4 @@
-// ZMOVE and ZMOVEMEMBER: members go from one sorted set to another, and keep their scores.
+// ZMOVE and ZMOVEMEMBER: moves of members between sorted sets, with their scores.
 
 import { equalBytes } from "../../../../base/index.ts";
 import {
@@ -20,7 +20,7 @@ import {
 import { keyAt } from "../key-specs.ts";
 import { notifyRemoval, scoredMembers } from "./access.ts";
 import { parseScoreRange } from "./ranges.ts";
-import { isMaxEnd } from "./sample.ts";
+import { isMaxEnd } from "./pops.ts";
 import { bothExist, place } from "./sorted-sets.ts";
 
 /** Removes members from the source, and returns them. */

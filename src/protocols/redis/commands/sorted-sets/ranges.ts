@@ -1,4 +1,4 @@
-// Which part of a sorted set a command means: by rank, by score or by name.
+// Parses ranges of ranks, scores and names, and finds them in a sorted set.
 
 import { compareBytes } from "../../../../base/index.ts";
 import {

@@ -1,4 +1,4 @@
-// Sorted sets: members one by one, with their scores and ranks.
+// Sorted set commands on single members: ZADD, ZINCRBY, ZREM, ZSCORE, ZRANK; and ZCARD and ZSCAN.
 
 import { utf8 } from "../../../../base/index.ts";
 import {
@@ -18,7 +18,7 @@ import {
   takeFlag,
 } from "../collections/scan.ts";
 import { type Command, type CommandContext, defineCommands } from "../command.ts";
-import { inSlices } from "../long-reads.ts";
+import { inArgumentChunks } from "../long-reads.ts";
 import { nameOf, notifyRemoval, scoredMembers } from "./access.ts";
 
 const notANumber = "ERR resulting score is not a number (NaN)";
@@ -249,7 +249,7 @@ export const sortedSetCommands: readonly Command[] = defineCommands("sortedset",
     name: "zmscore",
     arity: -3,
     flags: ["readonly", "fast"],
-    execute: inSlices("zmscore", 1, ({ database }, [key, ...names]) => {
+    execute: inArgumentChunks("zmscore", 1, ({ database }, [key, ...names]) => {
       const members = scoredMembers(database, key as Uint8Array);
       return names.map((member) => scoreReply(members.scoreOf(member)));
     }),

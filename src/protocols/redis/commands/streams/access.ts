@@ -1,4 +1,4 @@
-// What the commands on streams share: streams by key, ids as arguments, entries as replies.
+// Opens streams and groups, parses entry ids, and builds the replies for entries.
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import {
@@ -29,7 +29,7 @@ export interface Stream {
   readonly groups: StreamGroups;
 }
 
-/** Of a key that does not exist, one that does not exist. Throws WrongTypeError. */
+/** For a missing key, a stream whose `entries.exists` is false. Throws WrongTypeError. */
 export function streamOf(database: Database, key: Uint8Array): Stream {
   const collection = database.collection(key, "stream");
   const entries = StreamEntries.of(collection);

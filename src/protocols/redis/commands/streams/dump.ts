@@ -1,4 +1,4 @@
-// Streams from and to the form of DUMP.
+// Converts streams to and from the RDB format, for DUMP and RESTORE.
 
 import { emptyBytes, totalLength } from "../../../../base/index.ts";
 import {
@@ -27,7 +27,7 @@ import type { Reply } from "../../resp/reply.ts";
 import type { CommandContext } from "../command.ts";
 import { type Stream, streamOf } from "./access.ts";
 import { allPending, GroupPages } from "./group-pages.ts";
-import { ReadCounter } from "./reads.ts";
+import { ReadCounter } from "./lag.ts";
 
 export function pendingValue(clock: ClockOffset, entry: PendingEntry): PendingEntry {
   return { ...entry, deliveredMs: toUnixMs(clock, deliveredMsOf(entry)) };
@@ -67,7 +67,7 @@ export function streamValue(clock: ClockOffset, { entries, groups }: Stream): Rd
   };
 }
 
-/** DUMP for who only reads. Undefined for a stream that is written in one step. */
+/** Read-only DUMP in chunks. Undefined for a stream that is small enough to dump at once. */
 export function dumpLongStream(
   { deferring, database, keySpace }: CommandContext,
   key: Uint8Array,
@@ -93,12 +93,12 @@ export function dumpLongStream(
   const unnamed = groups.map((group) => group.consumer(emptyBytes)?.number ?? noConsumer);
   return deferring.defer({
     elementCount,
-    *steps(moment) {
+    *chunks(snapshot) {
       const written: Uint8Array[][] = [];
       for (const [at, { name, position }] of groups.entries()) {
         let lacksOwner = false;
         const group = new RdbGroupWriter();
-        const pages = new GroupPages(deferring, moment, key, name);
+        const pages = new GroupPages(deferring, snapshot, key, name);
         yield* pages.byId(allPending, (entry) => {
           group.addPending(pendingValue(keySpace, entry));
           const owner = entry.consumer === noConsumer ? (unnamed[at] as number) : entry.consumer;
@@ -115,10 +115,10 @@ export function dumpLongStream(
         written.push(group.end({ name, ...position }, state.added));
       }
       if (visit !== undefined) {
-        yield* visit.inSteps(moment.pinned);
+        yield* visit.inSteps(snapshot.pinned);
       }
       const parts = writer.end(state, written);
-      moment.work.keep(0, totalLength(parts));
+      snapshot.work.keep(0, totalLength(parts));
       return yield* dumpInSteps(parts, versions.withStreamCounters);
     },
   });

@@ -1,4 +1,4 @@
-// The consumers and pending entries of a group, read in steps (commands/long-reads.ts).
+// Reads the consumers and pending entries of a group in chunks (../long-reads.ts).
 
 import {
   type Consumer,
@@ -8,7 +8,7 @@ import {
   streamIdMax,
 } from "../../../../state/keyspace/index.ts";
 import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
-import type { Deferring, Moment } from "../command.ts";
+import type { Deferring, ReadSnapshot } from "../command.ts";
 import { groupOf } from "./access.ts";
 
 const pageEntriesMax = 1_024;
@@ -31,21 +31,26 @@ export type TakePending = (entry: PendingEntry, owner: Uint8Array) => boolean | 
 type ReadPage = (group: StreamGroup, limit: number, after?: PendingEntry) => PendingEntry[];
 
 export class GroupPages {
-  readonly #moment: Moment;
+  readonly #snapshot: ReadSnapshot;
   readonly #key: Uint8Array;
   readonly #groupName: Uint8Array;
   readonly #pageEntries: number;
 
-  constructor(deferring: Deferring, moment: Moment, key: Uint8Array, groupName: Uint8Array) {
-    this.#moment = moment;
+  constructor(
+    deferring: Deferring,
+    snapshot: ReadSnapshot,
+    key: Uint8Array,
+    groupName: Uint8Array,
+  ) {
+    this.#snapshot = snapshot;
     this.#key = key;
     this.#groupName = groupName;
     this.#pageEntries = Math.min(pageEntriesMax, deferring.elementsAtOnceMax);
   }
 
-  /** One step on the group. */
+  /** Reads one chunk. */
   #read<T>(read: (group: StreamGroup) => T): ReadSteps<T> {
-    return this.#moment.read("own", ({ database }) =>
+    return this.#snapshot.read("own", ({ database }) =>
       read(groupOf(database, this.#key, this.#groupName)),
     );
   }
@@ -108,7 +113,7 @@ export class GroupPages {
         return { page: entries, names: new Map(named) };
       });
       // The reply has a name once for each entry. The read may be refused before it is made.
-      page.forEach(({ consumer }) => this.#moment.work.keep(0, names.get(consumer)?.length ?? 0));
+      page.forEach(({ consumer }) => this.#snapshot.work.keep(0, names.get(consumer)?.length ?? 0));
       yield;
       const isOver = page.some((entry) => take(entry, names.get(entry.consumer) as Uint8Array));
       if (isOver || page.length < limit) {

@@ -1,4 +1,4 @@
-// XGROUP: making and removing consumer groups and consumers.
+// XGROUP: creates and removes consumer groups and consumers.
 
 import { GroupCosts, type StreamId } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";

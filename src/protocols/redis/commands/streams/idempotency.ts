@@ -1,5 +1,5 @@
-// IDMP and IDMPAUTO of XADD, by which a producer can repeat a message whose answer it has lost, and
-// their settings.
+// IDMP and IDMPAUTO of XADD, by which a producer can repeat a message whose reply it has lost, and
+// XCFGSET.
 
 import { compareBytes, concatBytes, utf8 } from "../../../../base/index.ts";
 import {

@@ -1,4 +1,4 @@
-// XINFO: what a stream, its groups and their consumers are.
+// XINFO: describes a stream, its groups and their consumers.
 
 import { emptyBytes } from "../../../../base/index.ts";
 import {
@@ -24,7 +24,7 @@ import { subcommandSyntaxError } from "../spec.ts";
 import { entryReply, groupIn, idReply, listEntries, type Stream, streamOf } from "./access.ts";
 import { allPending, GroupPages, type TakePending } from "./group-pages.ts";
 import { producerFacts } from "./idempotency.ts";
-import { type LagOf, lagsIn } from "./reads.ts";
+import { type LagOf, lagsIn } from "./lag.ts";
 
 /** Entries that FULL shows unless told. */
 const shownDefault = 10;
@@ -46,9 +46,9 @@ function consumersOf(context: CommandContext, key: Uint8Array, group: StreamGrou
   }
   return deferring.defer({
     elementCount: group.consumerCount,
-    *steps(moment) {
+    *chunks(snapshot) {
       const reply = new BulkStrings("array");
-      const pages = new GroupPages(deferring, moment, key, group.name);
+      const pages = new GroupPages(deferring, snapshot, key, group.name);
       yield* pages.consumers(describe, (facts) => appendReply(reply, facts));
       return reply;
     },
@@ -102,7 +102,7 @@ function listPending(
 }
 
 /** Adds the rows of `listPending` to `rows`. */
-function addInSteps(
+function addInChunks(
   clock: ClockOffset,
   rows: BulkStrings,
   pages: GroupPages,
@@ -154,8 +154,12 @@ function fullGroup(clock: ClockOffset, group: StreamGroup, lagOf: LagOf, limit: 
   });
 }
 
-/** The short lists of many consumers share a step. */
-function* consumersInSteps(clock: ClockOffset, pages: GroupPages, limit: number): ReadSteps<Reply> {
+/** The short lists of many consumers share a chunk. */
+function* consumersInChunks(
+  clock: ClockOffset,
+  pages: GroupPages,
+  limit: number,
+): ReadSteps<Reply> {
   const reply = new BulkStrings("array");
   yield* pages.consumers(
     (group, consumer) => {
@@ -176,7 +180,7 @@ function* consumersInSteps(clock: ClockOffset, pages: GroupPages, limit: number)
       reply.beginMap(facts.items.length);
       facts.items.slice(0, -1).forEach((item) => appendReply(reply, item));
       reply.beginArray(Math.min(count, limit));
-      return addInSteps(clock, reply, pages, limit, consumer.number);
+      return addInChunks(clock, reply, pages, limit, consumer.number);
     },
   );
   return reply;
@@ -237,20 +241,20 @@ function streamFacts(context: CommandContext, stream: Stream, args: Args): Reply
   const facts = all.map((group) => groupFacts(group, lagOf));
   return deferring.defer({
     elementCount: visits.reduce((sum, visit) => sum + visit.elementCount, rowCount),
-    *steps(moment) {
+    *chunks(snapshot) {
       for (const visit of visits) {
-        yield* visit.inSteps(moment.pinned);
+        yield* visit.inSteps(snapshot.pinned);
       }
       const full: Reply[] = [];
       for (const group of facts) {
-        const pages = new GroupPages(deferring, moment, args[1] as Uint8Array, group.name);
+        const pages = new GroupPages(deferring, snapshot, args[1] as Uint8Array, group.name);
         const pending = new BulkStrings("array");
-        yield* addInSteps(clock, pending, pages, shown);
+        yield* addInChunks(clock, pending, pages, shown);
         full.push(
           mapReplyOf({
             ...group,
             pending,
-            consumers: yield* consumersInSteps(clock, pages, shown),
+            consumers: yield* consumersInChunks(clock, pages, shown),
           }),
         );
       }

@@ -1,4 +1,4 @@
-// XPENDING: what the consumers of a group have not acknowledged.
+// XPENDING: lists the entries that the consumers of a group have not acknowledged.
 
 import { utf8 } from "../../../../base/index.ts";
 import {
@@ -15,8 +15,8 @@ import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
-import { orderOf } from "../keys/ordering.ts";
-import { forEachInSteps } from "../long-reads.ts";
+import { orderOf } from "../collections/merge-sort.ts";
+import { forEachInChunks } from "../long-reads.ts";
 import { groupOf, idReply, parseStreamBound } from "./access.ts";
 import { GroupPages, type PendingRange } from "./group-pages.ts";
 
@@ -43,9 +43,9 @@ function summary(
   }
   return deferring.defer({
     elementCount: group.consumerCount,
-    *steps(moment) {
+    *chunks(snapshot) {
       const shares = new BulkStrings("array");
-      yield* new GroupPages(deferring, moment, key, name).consumers(shareOf, (share) => {
+      yield* new GroupPages(deferring, snapshot, key, name).consumers(shareOf, (share) => {
         if (share !== undefined) {
           appendReply(shares, share);
         }
@@ -145,7 +145,7 @@ function listAtOnce(group: StreamGroup, search: Search, lookedAtMax: number): Re
   return rows;
 }
 
-function* listInSteps(pages: GroupPages, search: Search): ReadSteps<Reply> {
+function* listInChunks(pages: GroupPages, search: Search): ReadSteps<Reply> {
   const { count, nowMs } = search;
   const reply = new BulkStrings("array");
   if (search.idleCount === undefined) {
@@ -167,7 +167,7 @@ function* listInSteps(pages: GroupPages, search: Search): ReadSteps<Reply> {
   });
   const entryAt = (index: number): PendingEntry => found[index] as PendingEntry;
   const order = yield* orderOf(found.length, (a, b) => byId(entryAt(a), entryAt(b)), count);
-  yield* forEachInSteps(order.length, (at) => {
+  yield* forEachInChunks(order.length, (at) => {
     const entry = entryAt(order[at] as number);
     appendReply(reply, rowOf(entry, names.get(entry.consumer) as Uint8Array, nowMs));
   });
@@ -198,7 +198,7 @@ export function xpending(context: CommandContext, args: Args): Reply {
     listAtOnce(group, search, deferring.elementsAtOnceMax) ??
     deferring.defer({
       elementCount: idleCount ?? group.pendingCount(search.consumer),
-      steps: (moment) => listInSteps(new GroupPages(deferring, moment, key, name), search),
+      chunks: (snapshot) => listInChunks(new GroupPages(deferring, snapshot, key, name), search),
     })
   );
 }

@@ -1,5 +1,4 @@
-// What was delivered to the consumers of a group and is not acknowledged: XACK, and XCLAIM and
-// XAUTOCLAIM, which give it to another consumer.
+// XACK, XCLAIM and XAUTOCLAIM: acknowledge pending entries, or give them to another consumer.
 
 import { fromUtf8 } from "../../../../base/index.ts";
 import {

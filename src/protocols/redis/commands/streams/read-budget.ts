@@ -1,6 +1,7 @@
-// MAXCOUNT and MAXSIZE: bounds on what XREAD or XREADGROUP answers for all streams together.
+// Enforces MAXCOUNT and MAXSIZE, which bound the reply of XREAD or XREADGROUP for all streams
+// together.
 //
-// Sizes are those of version 2 of the protocol, since members must agree on what was delivered.
+// Sizes are those of RESP2, since members must agree on what was delivered.
 
 import {
   type StreamEntries,

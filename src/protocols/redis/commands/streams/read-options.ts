@@ -1,4 +1,4 @@
-// The arguments of XREAD and XREADGROUP.
+// Parses the arguments of XREAD and XREADGROUP.
 
 import { ErrorReply } from "../../resp/reply.ts";
 import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";

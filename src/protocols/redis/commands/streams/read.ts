@@ -1,5 +1,5 @@
-// XREAD and XREADGROUP. Waiting with BLOCK is not done here: a command that finds nothing answers
-// as after the time. `waits` says how ../blocking runs it again.
+// XREAD and XREADGROUP. They never block here: one that finds nothing answers as after its timeout,
+// and `waits` tells the client's member how to execute it again.
 
 import { fromUtf8, release03Level, utf8 } from "../../../../base/index.ts";
 import {
@@ -36,7 +36,7 @@ import {
 import { deliverFewer } from "./chunked.ts";
 import { ReadBudget } from "./read-budget.ts";
 import { limitOf, parseStreamRead, type StreamRead } from "./read-options.ts";
-import { ReadCounter } from "./reads.ts";
+import { ReadCounter } from "./lag.ts";
 import { claimIdle, type DeliveryRequest } from "./redelivery.ts";
 
 const onlyNew =

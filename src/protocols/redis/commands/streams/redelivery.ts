@@ -1,5 +1,5 @@
-// Delivering pending entries again: XNACK releases them, and CLAIM of XREADGROUP takes those that
-// are released or idle.
+// Redelivery of pending entries: XNACK releases them, and CLAIM of XREADGROUP takes those that are
+// released or idle.
 
 import { fromUtf8 } from "../../../../base/index.ts";
 import {
@@ -22,7 +22,7 @@ import type { ReadBudget } from "./read-budget.ts";
 /** Pending entries that were deleted from the stream: about so many are forgotten by one claim. */
 const forgottenMax = 1_000;
 const pageEntriesMax = 256;
-/** Each try of a client that waits is a write. These bound their rate. */
+/** Each attempt of a blocked client is a write. These bound their rate. */
 const retryMsMin = { pending: 10, nonePending: 100 };
 
 /** What XREADGROUP asks of one stream. */

@@ -1,4 +1,4 @@
-// Deleting entries with regard to the consumer groups that refer to them: XDELEX, XACKDEL, and the
+// Deletes entries with regard to the consumer groups that refer to them: XDELEX, XACKDEL, and the
 // same options of XADD and XTRIM.
 
 import {
@@ -94,7 +94,7 @@ function* acknowledgedIn(
     yield* entries.ids(first, last).filter((id) => !isReferenced(groups, id));
   } else if (!groups.some((group) => group.pendingCount(undefined, first, last) >= count)) {
     const middle = entries.idAt(Math.floor(count / 2), first);
-    // A trial run does not find one that is on disk.
+    // A dry run does not find one that is on disk.
     if (middle > first) {
       yield* acknowledgedIn(entries, groups, first, middle - 1n);
       yield* acknowledgedIn(entries, groups, middle, last);

@@ -1,4 +1,4 @@
-// Streams: adding, reading and deleting entries. Groups are in the other files of this family.
+// XADD, XTRIM, XDEL, XSETID, XRANGE and XLEN.
 
 import { emptyBytes } from "../../../../base/index.ts";
 import {

@@ -1,5 +1,5 @@
-// Strings that are written or deleted only if something holds, as newer versions of Redis and
-// Valkey have it. They do what lock libraries do with scripts.
+// DELEX, DELIFEQ and MSETEX: conditional writes from Redis 8 and Valkey, for which lock libraries
+// otherwise use scripts.
 
 import { equalBytes } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";

@@ -8,7 +8,7 @@ import { keysAt } from "../key-specs.ts";
 
 /** As in Redis, whose table has 4 bytes for each pair of beginnings and may have 512 MB. */
 const pairsMax = 2 ** 27;
-const pairsPerStep = 64;
+const pairsPerWorkUnit = 64;
 
 interface LcsOptions {
   wantsLength: boolean;
@@ -173,7 +173,7 @@ function lcs({ database, work }: CommandContext, args: Args): Reply {
       "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len",
     );
   }
-  work.spend(a.length + b.length + Math.floor((a.length * b.length) / pairsPerStep));
+  work.spend(a.length + b.length + Math.floor((a.length * b.length) / pairsPerWorkUnit));
   if (options.wantsLength) {
     return lengthOf(a, b);
   }

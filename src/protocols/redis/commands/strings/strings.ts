@@ -1,4 +1,4 @@
-// Strings: SET and GET in all their forms, counters, and parts of strings.
+// String commands: the forms of SET and GET, counters, APPEND and ranges.
 
 import { emptyBytes, utf8 } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
@@ -20,7 +20,7 @@ import { addSummands, parseSummand, zeroSummand } from "../arguments/decimal.ts"
 import { type Command, type CommandContext, defineCommand, defineCommands } from "../command.ts";
 import { keysAt } from "../key-specs.ts";
 import { stringBytesMax } from "../limits.ts";
-import { inSlices } from "../long-reads.ts";
+import { inArgumentChunks } from "../long-reads.ts";
 import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
 
 const tooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
@@ -73,7 +73,7 @@ export function parseSetOptions(context: CommandContext, args: Args, command: st
   return options;
 }
 
-/** Writes a string, and tells of it; a deadline that has passed deletes the key. */
+/** Writes a string and emits its events. A deadline that has passed deletes the key. */
 export function writeString(
   context: CommandContext,
   key: Uint8Array,
@@ -377,7 +377,7 @@ export const stringCommands: readonly Command[] = defineCommands("string", [
     flags: ["readonly", "fast"],
     keys: [keysAt(1, -1, "RO access")],
     tips: ["request_policy:multi_shard"],
-    execute: inSlices("mget", 0, mget),
+    execute: inArgumentChunks("mget", 0, mget),
   },
   {
     name: "mset",

@@ -1,5 +1,5 @@
-// Conditions on the value of a string, as SET and DELEX take them: whether it equals another one
-// (IFEQ, IFNE), or its digest does (IFDEQ, IFDNE).
+// The conditions IFEQ, IFNE, IFDEQ and IFDNE of SET and DELEX, which compare a string or its
+// digest.
 
 import { equalBytes, utf8 } from "../../../../base/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";

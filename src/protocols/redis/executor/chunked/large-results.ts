@@ -4,15 +4,15 @@
 
 import { type Caller, system, utf8 } from "../../../../base/index.ts";
 import {
-  addToDraftCommand,
-  dropDraftCommand,
-  storeDraftCommand,
+  addToStagingKeyCommand,
+  dropStagingKeyCommand,
+  storeStagingKeyCommand,
   targetChanged,
   versionOf,
-} from "../../commands/collections/drafts.ts";
+} from "../../commands/keys/staging.ts";
 import type { Command, StoredResult } from "../../commands/command.ts";
 import { loggedCommands } from "../../commands/index.ts";
-import { rangesOf } from "../../commands/rights.ts";
+import { rangesOf } from "../../commands/permissions/roles.ts";
 import { errorReplyOf } from "../../errors.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import type { CommandRunner, DataCommand, OnExecuted } from "../contract.ts";
@@ -141,11 +141,15 @@ export class LargeResults {
       let [partCount, rowCount] = [0, 0];
       for (const part of partsOf(result, this.#partBytesMax)) {
         hasStagingKey = true;
-        await send(addToDraftCommand, [partCount++, type, ...part]);
+        await send(addToStagingKeyCommand, [partCount++, type, ...part]);
         rowCount += part.length / 2;
       }
       const { deadlineMs = 0, dueMs = 0, counter = 0 } = copied ?? {};
-      await send(storeDraftCommand, [partCount, ...event, deadlineMs, dueMs, counter], onExecuted);
+      await send(
+        storeStagingKeyCommand,
+        [partCount, ...event, deadlineMs, dueMs, counter],
+        onExecuted,
+      );
       hasStagingKey = false;
       return copied === undefined ? rowCount / (type === "zset" ? 2 : 1) : 1;
     } catch (error) {
@@ -162,7 +166,7 @@ export class LargeResults {
   }
 
   async #drop(name: string): Promise<void> {
-    const drop = { databaseIndex: 0, name: dropDraftCommand.name, args: [utf8(name)] };
+    const drop = { databaseIndex: 0, name: dropStagingKeyCommand.name, args: [utf8(name)] };
     await this.#commands.run(system, [drop]);
   }
 

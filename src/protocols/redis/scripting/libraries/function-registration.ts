@@ -1,11 +1,7 @@
 // redis.register_function, which a library calls while it is loaded.
 
 import { latin1, optionOf } from "../../commands/arguments/arguments.ts";
-import {
-  isFunctionName,
-  scriptFlags,
-  wrongFunctionName,
-} from "../../commands/scripts/script-header.ts";
+import { isFunctionName, scriptFlags, wrongFunctionName } from "../../commands/scripts/shebang.ts";
 import { luaTypes } from "../lua-layout.ts";
 import type { LuaState } from "../lua-state.ts";
 import { raise, type Run } from "./redis-library.ts";

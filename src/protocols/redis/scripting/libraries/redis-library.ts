@@ -1,7 +1,7 @@
 // The `redis` library of scripts: call, pcall and their helpers.
 
 import { floatOf, latin1 } from "../../commands/arguments/arguments.ts";
-import type { LibraryFunction, ScriptHost } from "../../commands/scripts/script-engine.ts";
+import type { LibraryFunction, ScriptHost } from "../../commands/scripts/engine.ts";
 import { doubleBytes } from "../../resp/doubles.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { numberArgument } from "../lua-arguments.ts";
