@@ -56,7 +56,7 @@ export { WriteCoalescer, type Sender } from "./write-coalescer.ts";
 export { deferredFrontEnd } from "./deferred-front-end.ts";
 export type { FrontEnd } from "./front-end.ts";
 export { InputQueue } from "./flow/input-queue.ts";
-export { LargeReplies, noRoomForReply } from "./flow/large-replies.ts";
+export { LargeReplies, noMemoryForReplyText } from "./flow/large-replies.ts";
 export {
   largeRequestBytesMin,
   mediumRequestBytesMin,

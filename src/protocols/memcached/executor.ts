@@ -148,7 +148,7 @@ export class MemcachedExecutor {
     const refuse = (error: unknown): readonly Answer[] => refuseAll(commands, error);
     const finish = (found: readonly Result[] | number): Answers =>
       typeof found === "number"
-        ? (large as LargeReplies).inTurn(
+        ? (large as LargeReplies).retryWhenFree(
             found,
             () => this.#read(caller, commands),
             () => commands.map(() => noMemoryForReply),

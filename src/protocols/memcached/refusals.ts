@@ -2,7 +2,7 @@
 
 import { type ErrorWords, translateError } from "../../admission/index.ts";
 import { type ErrorCode, QuorateError } from "../../base/index.ts";
-import { noRoomForReply } from "../../net/listener/index.ts";
+import { noMemoryForReplyText } from "../../net/listener/index.ts";
 import { Refusal } from "./commands/result.ts";
 
 /** Of the binary protocol. */
@@ -26,7 +26,7 @@ export const outOfMemory: Refusal = new Refusal(
   statuses.outOfMemory,
 );
 export const noMemoryForReply: Refusal = new Refusal(
-  `SERVER_ERROR ${noRoomForReply}`,
+  `SERVER_ERROR ${noMemoryForReplyText}`,
   statuses.outOfMemory,
 );
 export const notPermitted: Refusal = new Refusal(

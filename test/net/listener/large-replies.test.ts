@@ -22,12 +22,12 @@ afterEach(() => {
 });
 
 /** Its reply stays unread. */
-function readInTurn(name: string, sizeBytes: number): void {
+function readLater(name: string, sizeBytes: number): void {
   const read = (): void => {
     events.push(name);
     total.add(sizeBytes);
   };
-  void large.inTurn(sizeBytes, read, () => void events.push(`${name} is refused`));
+  void large.retryWhenFree(sizeBytes, read, () => void events.push(`${name} is refused`));
 }
 
 test("replies of one turn count before their connections have them", async () => {
@@ -52,7 +52,7 @@ test("smaller replies wait only while very many clients hold some", () => {
 test("reads have their turn as memory comes back, and are refused if none does", async () => {
   total.add(11 * mebibyte);
   for (const name of ["first", "second", "third"]) {
-    readInTurn(name, 6 * mebibyte);
+    readLater(name, 6 * mebibyte);
   }
   await vi.advanceTimersByTimeAsync(5_000);
   expect(events).toEqual([]);

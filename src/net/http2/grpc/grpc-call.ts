@@ -210,7 +210,7 @@ export class UnaryCall extends MessageCall implements HeldCall {
       return emptyBytes;
     };
     const again = (): ReplyBytes | Promise<ReplyBytes> => this.#handle();
-    this.#wait(largeReplies.inTurn(sizeBytes, again, refuse), sizeBytes);
+    this.#wait(largeReplies.retryWhenFree(sizeBytes, again, refuse), sizeBytes);
     return true;
   }
 

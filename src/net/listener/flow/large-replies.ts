@@ -15,7 +15,7 @@ const manyClients = 128;
 const pollMs = 10;
 
 /** The error text for a read that has waited in vain. */
-export const noRoomForReply = "no memory for a large reply: clients do not read theirs";
+export const noMemoryForReplyText = "no memory for a large reply: clients do not read theirs";
 
 export class LargeReplies {
   readonly #total: BufferedTotal;
@@ -52,7 +52,11 @@ export class LargeReplies {
   }
 
   /** Calls `read` when there is memory for its reply, or `refuse` when none comes. */
-  async inTurn<T>(sizeBytes: number, read: () => T | Promise<T>, refuse: () => T): Promise<T> {
+  async retryWhenFree<T>(
+    sizeBytes: number,
+    read: () => T | Promise<T>,
+    refuse: () => T,
+  ): Promise<T> {
     const { promise: isGranted, resolve } = Promise.withResolvers<boolean>();
     const reservation = this.#reserved.reserve(sizeBytes, resolve);
     if (reservation.isGranted) {

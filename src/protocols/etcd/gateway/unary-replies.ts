@@ -7,7 +7,7 @@ import {
   type BufferedTotal,
   countedBytesMin,
   type LargeReplies,
-  noRoomForReply,
+  noMemoryForReplyText,
 } from "../../../net/listener/index.ts";
 import type { GatewayCall } from "./gateway-call.ts";
 import { JsonReply } from "./json-reply.ts";
@@ -58,7 +58,7 @@ export class UnaryReplies {
     }
     const again = (): Promise<UnaryReply> =>
       call.cancelled ? refuse() : this.get(call, type, ...repeat, sizeBytes);
-    return largeReplies.inTurn(sizeBytes, again, refuse);
+    return largeReplies.retryWhenFree(sizeBytes, again, refuse);
   }
 
   #isOnePiece(reply: JsonReply): Promise<boolean> {
@@ -75,5 +75,5 @@ class NoCapacityError extends Error {
 }
 
 function refuse(): never {
-  throw new NoCapacityError(noRoomForReply);
+  throw new NoCapacityError(noMemoryForReplyText);
 }

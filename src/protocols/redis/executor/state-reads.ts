@@ -2,7 +2,7 @@
 
 import { permissionsOf } from "../../../admission/index.ts";
 import type { Caller, Rng } from "../../../base/index.ts";
-import { type LargeReplies, noRoomForReply } from "../../../net/listener/index.ts";
+import { type LargeReplies, noMemoryForReplyText } from "../../../net/listener/index.ts";
 import type { DataRead, KeyRange, NodeHandle } from "../../../node/handle.ts";
 import {
   type DataReader,
@@ -119,7 +119,7 @@ export class StateReads {
       }
       const again = (): T | Promise<T> =>
         this.replies(caller, ranges, read, false, requester, null);
-      return (large as LargeReplies).inTurn(value.size, again, refuse);
+      return (large as LargeReplies).retryWhenFree(value.size, again, refuse);
     };
     const result = this.run(caller, ranges, attempt, isOfOneKey);
     return result instanceof Promise ? result.then(finish) : finish(result);
@@ -205,7 +205,7 @@ function admitted<T extends Replies>(replies: T, large: LargeReplies | null): T 
 }
 
 function refuse(): never {
-  throw new ErrorReply(`ERR ${noRoomForReply}`);
+  throw new ErrorReply(`ERR ${noMemoryForReplyText}`);
 }
 
 /** Executes at least one command, and stops once `isOver`. */
