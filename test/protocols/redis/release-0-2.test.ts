@@ -58,6 +58,15 @@ it.each(changes)("%s", (commands, before, today) => {
   expect(lastReplyAt(release03Level, lines)).toBe(today);
 });
 
+it.each(["bgsave", "export", "failover"])(
+  "%s is unknown to its scripts, and forbidden now",
+  (name) => {
+    const lines = [["EVAL", `return redis.pcall('${name}').err`, "0"]];
+    expect(lastReplyAt(release03Level - 1, lines)).toContain("Unknown Redis command");
+    expect(lastReplyAt(release03Level, lines)).toContain("not allowed from script");
+  },
+);
+
 it.each([
   ["XTRIM x MAXLEN 2", 2, 4],
   ["XDEL x 2 3 4", 2, 5],

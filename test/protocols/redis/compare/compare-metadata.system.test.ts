@@ -69,6 +69,17 @@ it("has categories for every command, so that none slips through a rule such as 
   expect([...here].filter(([, each]) => !isCategorized(each)).map(([name]) => name)).toEqual([]);
 });
 
+it("reports for each subcommand its own flags", async () => {
+  await using world = await DoorWorld.open();
+  using connection = await Connection.open(world.port);
+  const names = ["acl|setuser", "acl|whoami", "function|load", "function|list"];
+  const [rows] = (await connection.run([["COMMAND", "INFO", ...names]])).answers as [Row[]];
+  const shown = rows.map(([, , flags = []]) =>
+    flags.filter((flag) => flag === "+admin" || flag === "+write"),
+  );
+  expect(shown).toEqual([["+admin"], [], ["+write"], []]);
+});
+
 it("keeps clients from caching the time that a key or field has left", () => {
   const names = ["get", "ttl", "pttl", "httl", "hpttl"];
   expect(names.filter((name) => here.get(name)?.isUncacheable === false)).toEqual(["get"]);
