@@ -10,7 +10,7 @@ import {
   type Refusals,
   ReauthorizedWrites,
 } from "../../admission/index.ts";
-import { commonDatabase, hashOf, KeySpace, KnownPlaces } from "../../state/keyspace/index.ts";
+import { commonDatabase, hashOf, KeySpace, KeySpaceCache } from "../../state/keyspace/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
 import { admissionRules } from "./admission-rules.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
@@ -32,7 +32,7 @@ export class MemcachedExecutor {
   readonly #handle: NodeHandle;
   readonly #writes: WriteBatcher<MemcachedCommand, Answer>;
   readonly #renewed: ReauthorizedWrites;
-  readonly #places = new KnownPlaces();
+  readonly #places = new KeySpaceCache();
   readonly #large: LargeReplies | undefined;
   readonly #admission: OperationAdmission<MemcachedCommand, Refusal>;
 

@@ -37,7 +37,7 @@ export {
   scriptDatabase,
   transientDatabase,
 } from "./key-space.ts";
-export { KnownPlaces } from "./key-space-cache.ts";
+export { KeySpaceCache } from "./key-space-cache.ts";
 export { ListElements } from "./collections/list-elements.ts";
 export { joinedBytesMax, stringChunkBytes, type StringPart } from "./strings/long-string.ts";
 export * from "./expiry/maintenance.ts";

@@ -5,7 +5,7 @@ import type { DataReader } from "./data-store.ts";
 import type { OnUse } from "./database.ts";
 import { KeySpace } from "./key-space.ts";
 
-export class KnownPlaces {
+export class KeySpaceCache {
   readonly #onUse: OnUse | undefined;
   #known: KeySpace | undefined;
   #revision = 0;

@@ -8,7 +8,7 @@ import {
   type DataReader,
   type ExpiryHorizon,
   KeySpace,
-  KnownPlaces,
+  KeySpaceCache,
   notPlain,
 } from "../../../state/keyspace/index.ts";
 import { aclOf } from "../commands/permissions/acl.ts";
@@ -54,7 +54,7 @@ export class StateReads {
   readonly #rng: Rng;
   readonly #scripts: ScriptRuntime;
   readonly #lookups: LookupRecorder;
-  readonly #places: KnownPlaces;
+  readonly #places: KeySpaceCache;
   readonly #large: LargeReplies | null;
 
   constructor({ node, options, rng, scripts, lookups, largeReplies }: Parts) {
@@ -64,7 +64,7 @@ export class StateReads {
     this.#scripts = scripts;
     this.#lookups = lookups;
     this.#large = largeReplies ?? null;
-    this.#places = new KnownPlaces((hash, exists, key, databaseIndex) =>
+    this.#places = new KeySpaceCache((hash, exists, key, databaseIndex) =>
       lookups.recordKey(hash, exists, key, databaseIndex),
     );
   }
