@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import type { AuthReader } from "../../src/state/auth/index.ts";
 import type { Caller } from "../../src/base/index.ts";
 import { ReauthorizedWrites } from "../../src/admission/index.ts";
-import { RawClient, talk } from "../protocols/redis/support/door-world.ts";
+import { RawClient, talk } from "../protocols/redis/support/front-end-world.ts";
 import { connectTo, portOf, SecuredCluster } from "./secured-cluster.ts";
 
 let secured: SecuredCluster;

@@ -10,7 +10,7 @@ import { silentLogger, utf8 } from "../../src/base/index.ts";
 import { configOf, startNode, startServer } from "../../src/server/index.ts";
 import { startTestCluster } from "../../src/testing/index.ts";
 import { RangeRequest } from "../../src/wire/index.ts";
-import { RawClient } from "../protocols/redis/support/door-world.ts";
+import { RawClient } from "../protocols/redis/support/front-end-world.ts";
 import { portOf, SecuredCluster } from "./secured-cluster.ts";
 
 interface Reachable {

@@ -1,7 +1,7 @@
 // Wrong passwords of one user lock out that user at their address, and no other.
 
 import { expect, test } from "vitest";
-import { RawClient } from "../protocols/redis/support/door-world.ts";
+import { RawClient } from "../protocols/redis/support/front-end-world.ts";
 import { connectTo, portOf, SecuredCluster } from "./secured-cluster.ts";
 
 test("in each protocol", async () => {

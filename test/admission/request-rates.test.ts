@@ -6,7 +6,7 @@ import { RequestRates } from "../../src/admission/request-rates.ts";
 import { startServer } from "../../src/server/member-server.ts";
 import { configOf } from "../../src/server/node-options.ts";
 import { askInBinary, packet } from "../protocols/memcached/compare/binary-requests.ts";
-import { RawClient, talk } from "../protocols/redis/support/door-world.ts";
+import { RawClient, talk } from "../protocols/redis/support/front-end-world.ts";
 
 interface Exhausted {
   readonly port: number;

@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/index.ts";
-import { RawClient } from "../protocols/redis/support/door-world.ts";
+import { RawClient } from "../protocols/redis/support/front-end-world.ts";
 import { portOf } from "../admission/secured-cluster.ts";
 
 /** A connection over loopback that the member takes for one from `address`. */

@@ -21,9 +21,9 @@ const caret = 0x5e;
 const hyphen = 0x2d;
 
 /** Work units for each byte of a pattern, which is entered in a table of 256 values. */
-const stepsPerPatternByte = 128;
-/** Of `#reached`, for a byte of the text. */
-const wordsPerStep = 4;
+const workPerPatternByte = 128;
+/** Advancing this many words of `#reached` by one byte of the text costs a work unit. */
+const wordsPerWorkUnit = 4;
 
 const anyByte: Position = { ranges: [], isNegated: true };
 
@@ -59,7 +59,7 @@ export class Glob {
   /** `work` is that of the command on data which uses it. */
   constructor(pattern: Uint8Array, work?: Work) {
     this.#work = work;
-    work?.spend(pattern.length * stepsPerPatternByte);
+    work?.spend(pattern.length * workPerPatternByte);
     const stars = new Set<number>();
     for (let at = 0; at < pattern.length; at++) {
       const byte = pattern[at] as number;
@@ -118,7 +118,7 @@ export class Glob {
     if (length < positions) {
       return false;
     }
-    work?.spend(Math.floor((length * this.#reached.length) / wordsPerStep));
+    work?.spend(Math.floor((length * this.#reached.length) / wordsPerWorkUnit));
     for (let at = 0; at < this.#prefixLength; at++) {
       if (text[start + at] !== this.#positions[at]) {
         return false;

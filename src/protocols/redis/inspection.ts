@@ -226,7 +226,7 @@ function bytesOf(item: Reply): Uint8Array {
   return item instanceof DoubleReply ? utf8(String(item.value)) : (item as Uint8Array);
 }
 
-/** Of a simple string. */
+/** The text of a simple string. */
 function textOf(reply: Reply | undefined): string {
   return typeof reply === "string" ? reply : "";
 }

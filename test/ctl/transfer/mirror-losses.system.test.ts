@@ -10,7 +10,7 @@ import { utf8 } from "../../../src/base/index.ts";
 import { type Client, connect } from "../../../src/client/transport/index.ts";
 import { runControl } from "../../../src/ctl/main.ts";
 import { type EmbeddedNode, startNode } from "../../../src/server/start-node.ts";
-import { RawClient, talk } from "../../protocols/redis/support/door-world.ts";
+import { RawClient, talk } from "../../protocols/redis/support/front-end-world.ts";
 import { control, printed } from "../../support/control.ts";
 import { MemoryIo } from "../../support/memory-io.ts";
 import { freePorts } from "../../support/ports.ts";

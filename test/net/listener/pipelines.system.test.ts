@@ -6,7 +6,7 @@ import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { budgets, BufferedTotal } from "../../../src/net/listener/index.ts";
 import { type EmbeddedNode, startNode } from "../../../src/server/start-node.ts";
-import { DoorWorld } from "../../protocols/redis/support/door-world.ts";
+import { FrontEndWorld } from "../../protocols/redis/support/front-end-world.ts";
 
 const mebibyte = 1024 * 1024;
 
@@ -168,7 +168,7 @@ describe("with short limits", () => {
   const echo: Exchange = [command("ECHO", text), bulk(text)];
 
   it("keeps a client that reads a large reply slowly, and ends behind that reply", async () => {
-    await using world = await DoorWorld.open(undefined, limits);
+    await using world = await FrontEndWorld.open(undefined, limits);
     const socket = open(world.port);
     const value = "x".repeat(mebibyte);
     await exchange(socket, protocols.Redis.set("k", value));
@@ -184,7 +184,7 @@ describe("with short limits", () => {
   });
 
   it("keeps a client that goes on sending before it reads", async () => {
-    await using world = await DoorWorld.open(undefined, limits);
+    await using world = await FrontEndWorld.open(undefined, limits);
     const socket = open(world.port);
     let count = 1_500;
     await send(socket, echo[0].repeat(count));
@@ -197,7 +197,7 @@ describe("with short limits", () => {
 
   it("closes one whose pipeline has no room, and leaves some for others meanwhile", async () => {
     const buffered = new BufferedTotal(16 * mebibyte);
-    await using world = await DoorWorld.open(buffered, limits);
+    await using world = await FrontEndWorld.open(buffered, limits);
     const socket = open(world.port);
     const closed = once(socket, "error");
     socket.write(echo[0].repeat(4_000));
@@ -210,7 +210,7 @@ describe("with short limits", () => {
 
   it("says so when a request is refused for lack of memory", async () => {
     const buffered = new BufferedTotal(mebibyte);
-    await using world = await DoorWorld.open(buffered);
+    await using world = await FrontEndWorld.open(buffered);
     buffered.add(2 * mebibyte);
     const socket = open(world.port);
     await exchange(socket, [
@@ -222,7 +222,7 @@ describe("with short limits", () => {
 
   it("goes on with a pipeline when others give memory back", async () => {
     const buffered = new BufferedTotal();
-    await using world = await DoorWorld.open(buffered);
+    await using world = await FrontEndWorld.open(buffered);
     const othersBytes = buffered.freeBytes * 0.8;
     buffered.add(othersBytes);
     const freeBytes = buffered.freeBytes;

@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { InputQueue } from "../../../src/net/listener/index.ts";
 import { startNode } from "../../../src/server/start-node.ts";
-import { RawClient } from "../../protocols/redis/support/door-world.ts";
+import { RawClient } from "../../protocols/redis/support/front-end-world.ts";
 
 test.each([
   ["Memcached values", "set k 0 0 1000000\r\n", 34],

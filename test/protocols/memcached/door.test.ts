@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type EmbeddedNode, startNode } from "../../../src/server/start-node.ts";
-import { RawClient } from "../redis/support/door-world.ts";
+import { RawClient } from "../redis/support/front-end-world.ts";
 import { askInBinary, packet } from "./compare/binary-requests.ts";
 import { Peer } from "./compare/peers.ts";
 

@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { budgets, ByteBudget, type Reservation } from "../../../src/net/listener/index.ts";
 import { startNode } from "../../../src/server/start-node.ts";
-import { RawClient } from "../redis/support/door-world.ts";
+import { RawClient } from "../redis/support/front-end-world.ts";
 
 const line = "set k 0 0 1000000\r\n";
 const value = `${"v".repeat(1_000_000)}\r\n`;

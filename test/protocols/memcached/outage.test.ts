@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished } from "vitest";
 import { startTestCluster } from "../../../src/testing/index.ts";
-import { RawClient } from "../redis/support/door-world.ts";
+import { RawClient } from "../redis/support/front-end-world.ts";
 import { portOf } from "../../admission/secured-cluster.ts";
 
 it("closes a connection after a timeout, and never executes what waits behind it", async () => {

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { silentLogger } from "../../../src/base/index.ts";
 import { configOf } from "../../../src/server/node-options.ts";
 import { startServer } from "../../../src/server/member-server.ts";
-import { RawClient } from "../redis/support/door-world.ts";
+import { RawClient } from "../redis/support/front-end-world.ts";
 import { askInBinary, packet } from "./compare/binary-requests.ts";
 
 const full = "SERVER_ERROR out of memory storing object";

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { QuorateError } from "../../../src/base/index.ts";
 import { Logins } from "../../../src/admission/auth/logins.ts";
 import { type EmbeddedNode, startNode } from "../../../src/server/start-node.ts";
-import { RawClient, talk } from "../redis/support/door-world.ts";
+import { RawClient, talk } from "../redis/support/front-end-world.ts";
 import { run } from "../../support/programs.ts";
 import { askInBinary, packet } from "./compare/binary-requests.ts";
 

@@ -3,10 +3,10 @@
 import { expect, it } from "vitest";
 import { fromUtf8, nobody, utf8 } from "../../../src/base/index.ts";
 import { Inspection } from "../../../src/protocols/redis/index.ts";
-import { MemoryData } from "./support/memory-data.ts";
+import { MemoryExecutor } from "./support/memory-executor.ts";
 
 async function world(...lines: readonly string[]): Promise<Inspection> {
-  const data = new MemoryData();
+  const data = new MemoryExecutor();
   for (const line of lines) {
     const [name = "", ...args] = line.split(" ");
     await data.commands.run(nobody, [{ databaseIndex: 0, name, args: args.map(utf8) }]);

@@ -34,7 +34,7 @@ function patternsIn(
   return [...new Set(patterns)];
 }
 
-/** Of the names that follow `space`. */
+/** The pattern for the names that the permission covers below the prefix `space`. */
 function patternOf(space: Uint8Array, { key, rangeEnd }: Permission): string | undefined {
   const isOpen = equalBytes(rangeEnd, Uint8Array.of(0));
   if (

@@ -14,7 +14,7 @@ interface QueuedWaiter {
 }
 
 export class LocalQueue<Waiter extends QueuedWaiter> {
-  /** Of its database and key. */
+  /** Its database and key, as one string. */
   readonly name: string;
   readonly databaseIndex: number;
   readonly key: Uint8Array;
@@ -159,7 +159,7 @@ export class LocalQueues<Waiter extends QueuedWaiter> {
     return this.#queues.get(nameOf(databaseIndex, key))?.get(purpose);
   }
 
-  /** Of one key. */
+  /** The queues of one key. */
   of(databaseIndex: number, key: Uint8Array): Iterable<LocalQueue<Waiter>> {
     return this.#queues.get(nameOf(databaseIndex, key))?.values() ?? [];
   }

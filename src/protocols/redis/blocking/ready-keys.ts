@@ -8,7 +8,7 @@ export interface ReadyKey {
   readonly databaseIndex: number;
   readonly key: Uint8Array;
   readonly type: "list" | "stream" | "zset";
-  /** About so many elements, if the command succeeds. */
+  /** The estimated number of elements that the command adds. */
   readonly count: number;
 }
 

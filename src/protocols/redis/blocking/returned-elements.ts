@@ -45,7 +45,7 @@ function commandOn({ command, key }: Popped, name: string, ...rest: Addition): D
   return { databaseIndex: command.databaseIndex, name, args: [key, ...rest], isReturn: true };
 }
 
-/** What is to go back of one pop. */
+/** The elements of one pop that are to be put back. */
 interface Return {
   readonly pop: Popped;
   additions: readonly Addition[];
@@ -56,7 +56,7 @@ export class ReturnedElements {
   readonly #log: Pick<WaitQueueLog, "memberStart">;
   /** Pops whose keys were not discarded since, by their replies, until these are settled. */
   readonly #undecided = new Map<Reply, Popped>();
-  /** Likewise, in the order of the pops. */
+  /** The pops to be put back, in order, while their keys are not discarded. */
   readonly #returns = new Set<Return>();
   #isSending = false;
 

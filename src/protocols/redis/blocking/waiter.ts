@@ -52,7 +52,7 @@ export class Waiter {
   }
 }
 
-/** Of XREAD, whose clients all get the same. */
+/** Whether it is an XREAD without a group, whose clients all get the same. */
 export function isReader({ wait }: Waiter): boolean {
   return wait.type === "stream" && wait.consumerGroup === undefined;
 }

@@ -26,7 +26,7 @@ export class Action {
     this.sent = sent;
   }
 
-  /** Of the command or of its subcommand. */
+  /** Whether the command or its subcommand has the trait. */
   has(trait: Trait): boolean {
     const { spec, sent } = this;
     return spec !== undefined && calledCommand(spec, sent.args).traits.includes(trait);
@@ -36,7 +36,7 @@ export class Action {
 /** The command is not executed. */
 export class Refusal extends Action {}
 
-/** It is beyond the limit on the rate. */
+/** The client has exceeded its rate limit. */
 export class RateRefusal extends Refusal {}
 
 /** The command waits for EXEC. */

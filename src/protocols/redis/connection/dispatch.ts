@@ -148,7 +148,7 @@ function refusalOf(
         : "ERR request is too large",
     );
   }
-  // Otherwise the command itself finds it.
+  // In other cases the command checks its subcommand when it runs.
   const isCheckedNow =
     session.transaction !== undefined ||
     session.isSubscriber ||

@@ -18,7 +18,7 @@ import { dispatch } from "./dispatch.ts";
 import type { Session } from "../session/session.ts";
 import { Queuing, RateRefusal, Action } from "./action.ts";
 
-/** What counts for a transaction, or for a command of many arguments: their size is unknown. */
+/** The assumed size of a transaction, or of a command of many arguments. */
 const unknownSizeBytes = 8 * 1024 * 1024;
 /** For the rest of a long pipeline to arrive. Cut short, it might be sent again as a whole. */
 const pipelineGraceMs = 2_000;

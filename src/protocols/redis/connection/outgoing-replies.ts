@@ -48,7 +48,7 @@ export class OutgoingReplies implements Sender {
     return this.#writer.sizeBytes + this.#messagesBytes > writtenBytesMax;
   }
 
-  /** Of messages that wait for a reply. */
+  /** The size of the messages that wait for a reply. */
   get heldBytes(): number {
     return this.#heldBytes;
   }

@@ -10,12 +10,12 @@ import type { DataCommand } from "./contract.ts";
 const recordBytes = 512;
 
 /**
- * Of a request beyond the size that etcd's clients may send: about a second of work.
+ * For a request larger than etcd's clients may send: about a second of work.
  * @limit redis: Arguments of a request beyond 1.5 MiB, unless `--max-request-bytes` is set. It is
  * refused.
  */
 const largeRequestWordsMax = 100_000;
-/** What a word takes in the log beside its bytes, at least. */
+/** The least overhead of an argument in the log. */
 const wordOverheadBytes = 2;
 
 /** The estimated number of records that it touches. */

@@ -28,7 +28,7 @@ export class CommandWrites {
   readonly #proposer: Proposer;
   readonly #batcher: WriteBatcher<DataCommand, Reply>;
   readonly #nextTick: () => Promise<void>;
-  /** Of the pending writes that have one. */
+  /** The observers of pending writes. */
   readonly #observers = new PassingMap<DataCommand, Observer>();
 
   constructor(

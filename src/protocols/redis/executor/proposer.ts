@@ -54,7 +54,7 @@ export class Proposer {
 
   /** Proposes commands that are executed atomically. */
   async transaction(caller: Caller, request: Omit<Request, "seed">): Promise<RedisOutcome> {
-    // What a script asks may depend on it.
+    // All attempts use one seed, since the queries of a script may depend on it.
     const seed = this.#newSeed();
     let outcome = await this.execute(caller, { seed, ...request });
     for (let retry = 1; outcome instanceof Unanswered; retry++) {
@@ -197,7 +197,7 @@ export class Proposer {
   }
 }
 
-/** Of the first command, or of the transaction that it begins. */
+/** 1, or the length of the transaction that the first command begins. */
 function firstGroupLength(commands: readonly DataCommand[]): number {
   const next = commands.findIndex((command, at) => at > 0 && !isJoined(command));
   return next < 0 ? commands.length : next;

@@ -23,7 +23,7 @@ const answersBytesMax = 256 * 1024;
 const answerOverheadBytes = 24;
 const textOverheadBytes = 4;
 /**
- * Of INFO and of lists of channels. Each may go through all subscriptions.
+ * Bounds INFO and channel listings, each of which may scan all subscriptions.
  * @limit scripts: Calls of `INFO` and channel lists in one script. It is rolled back.
  */
 const longQueriesMax = 32;

@@ -12,7 +12,7 @@ import type { Subscribers } from "./contract.ts";
 const wordsMax = 32;
 const patternMatchesMax = 1_024;
 
-/** Of each script, while so many patterns have subscribers. */
+/** How many arguments of each script are counted, given the number of subscribed patterns. */
 export function countedWordsWith(patternCount: number): number {
   return Math.min(wordsMax, Math.floor(patternMatchesMax / patternCount));
 }

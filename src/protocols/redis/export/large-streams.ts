@@ -77,7 +77,7 @@ function* forEachNode(
 class GroupExport {
   readonly #value: LargeValue;
   readonly #name: Uint8Array;
-  /** Of each consumer that has some. */
+  /** The number of pending entries of each consumer that has some. */
   readonly #ownedCounts = new Map<number, number>();
 
   constructor(value: LargeValue, name: Uint8Array) {
@@ -130,7 +130,7 @@ class GroupExport {
     return source.read((opened) => read(groupOf(opened.database, key, this.#name), opened));
   }
 
-  /** Of one consumer, or of all. */
+  /** Visits the pending entries of one consumer, or of all. */
   *#forEachPending(
     consumer: number | undefined,
     take: (entry: PendingEntry) => void,

@@ -13,7 +13,7 @@ const joinedBytesMax = 64 * 1024;
 /** Each group has a copy of what it joins, which stays for as long as one of them does not read. */
 const joiningSizeMin = 16;
 
-/** Those of one channel or pattern. */
+/** The subscribers of one channel or pattern. */
 export type Subscribers = ReadonlySet<{ readonly link: Reader }>;
 
 interface Delivery {

@@ -6,9 +6,9 @@
 import { latin1 } from "../commands/arguments/arguments.ts";
 import { Glob } from "../glob.ts";
 
-/** Of the text that a group shares. Each length that is in use costs a lookup. */
+/** The longest text by which patterns are grouped. Each length in use costs a lookup. */
 const affixBytesMax = 128;
-/** So many patterns are tried in the time that the lookups of one length take for a channel. */
+/** Matching this many patterns takes as long as the lookups of one length for a channel. */
 const matchesPerLength = 4;
 
 /** Groups by a part of a text. */
@@ -63,7 +63,7 @@ function globOf(entry: Entry): Glob {
   return (entry.glob ??= new Glob(Buffer.from(entry.pattern, "latin1")));
 }
 
-/** Of the patterns that begin and end alike. */
+/** The patterns with the same literal prefix and suffix. */
 class Entries {
   readonly byPattern = new Map<string, Entry>();
   /** Made when there are many. */
@@ -89,7 +89,7 @@ class Entries {
     }
   }
 
-  /** Those that may match. */
+  /** The patterns that may match. */
   candidates(text: string): Iterable<Entry> {
     const byLiteral = this.#byLiteral;
     if (

@@ -11,7 +11,7 @@ import { PatternIndex } from "./pattern-index.ts";
 import { announceIntervalMs } from "./subscriber-announcer.ts";
 import { nameBytes, subscriberBytes, subscriptionKinds } from "./subscription-kinds.ts";
 
-/** The subscribers of a member that is silent for so long are taken to be gone, milliseconds. */
+/** The subscribers of a member that is silent for this long are dropped. */
 const silenceMsMax = 3 * announceIntervalMs;
 
 class MemberCounts {
@@ -31,7 +31,7 @@ class MemberCounts {
     this.#budget = budget;
   }
 
-  /** They are replaced or forgotten. */
+  /** Call it when the counts are replaced or dropped. */
   close(): void {
     this.timer?.cancel();
     this.#budget.discharge(this);

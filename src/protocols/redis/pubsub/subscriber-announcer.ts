@@ -24,10 +24,10 @@ export type Topics = Readonly<
 type Peers = Pick<PeerMessaging, "own" | "connected" | "tell">;
 
 interface Receiver {
-  /** Of the last call; 0 before the first. */
+  /** The sequence number of the last call; 0 before the first. */
   sequence: number;
   isPending: boolean;
-  /** What it has not got yet of all counts. */
+  /** The names of the full announcement that it has not got yet. */
   readonly rest: Iterator<string>;
   readonly changed: Set<string>;
 }
@@ -77,7 +77,7 @@ export class SubscriberAnnouncer {
     this.#timer?.cancel();
   }
 
-  /** Also members that are new, or whose last call has failed. */
+  /** Includes new members, and those whose last call has failed. */
   #announceToAll(): void {
     const isOn = subscriptionKinds.some((kind) => this.#topics[kind].size > 0);
     for (const id of isOn ? this.#peers.connected() : []) {

@@ -52,7 +52,7 @@ function sizeOf(events: Changes["events"], messages: Changes["messages"]): numbe
 }
 
 export class Subscriptions {
-  /** Those of the other members. */
+  /** The subscribers of the other members. */
   readonly remote: RemoteSubscribers;
   readonly #announcer: SubscriberAnnouncer;
   readonly #changes: ChangeFeed;
@@ -148,7 +148,7 @@ export class Subscriptions {
     this.#unsubscribeIfIdle();
   }
 
-  /** Of a connection that is closed or reset. */
+  /** Removes all subscriptions of a connection that is closed or reset. */
   forget(subscriber: Subscriber): void {
     this.#unread.forget(subscriber.link);
     for (const kind of subscriptionKinds) {
@@ -176,7 +176,7 @@ export class Subscriptions {
     return isQuick ? count() : this.#deliveries.enqueue(count);
   }
 
-  /** Those that have subscribers on any member, and match `pattern` if there is one. */
+  /** The names that have subscribers on any member, and match `pattern` if there is one. */
   names(kind: SubscriptionKind, pattern?: Uint8Array): Uint8Array[] {
     const glob = pattern === undefined ? undefined : new Glob(pattern);
     const literal = glob?.literal;
@@ -196,7 +196,7 @@ export class Subscriptions {
     return new Set([...this.#topics[kind].keys(), ...this.remote.names(kind)]);
   }
 
-  /** How many have subscribers on this member. */
+  /** The number of names with subscribers on this member. */
   nameCount(kind: SubscriptionKind): number {
     return this.#topics[kind].size;
   }
@@ -206,12 +206,12 @@ export class Subscriptions {
     return this.nameCount(kind) + this.remote.nameCount(kind);
   }
 
-  /** Of subscribers on this member. */
+  /** The number of subscribers on this member. */
   count(kind: SubscriptionKind, name: Uint8Array): number {
     return this.#topics[kind].get(latin1(name))?.subscribers.size ?? 0;
   }
 
-  /** The same for all members. */
+  /** The number of subscribers on all members. */
   allCount(kind: SubscriptionKind, name: Uint8Array): number {
     return this.count(kind, name) + this.remote.count(kind, name);
   }
@@ -221,7 +221,7 @@ export class Subscriptions {
     return this.receivers(message) + this.remote.receivers(message);
   }
 
-  /** The same for this member. */
+  /** How many clients of this member a message would reach now. */
   receivers({ channel, isSharded }: Omit<Message, "text">): number {
     if (isSharded) {
       return this.count("shardChannels", channel);

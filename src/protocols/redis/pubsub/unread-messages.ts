@@ -38,7 +38,7 @@ export class UnreadMessages {
     }
   }
 
-  /** Of a connection that is closed or reset. */
+  /** Call it when a connection is closed or reset. */
   forget(reader: Reader): void {
     this.#unread.discharge(reader);
     this.#readers.delete(reader);

@@ -22,7 +22,7 @@ export const listedMax = 256;
 
 const firstChunkBytes = 4 * 1024;
 const chunkBytes = 64 * 1024;
-/** Of a length, with the marker and the ends of both lines. */
+/** The largest framing of an item: its marker, its length and two line ends. */
 const overheadBytes = 20;
 /** The same for a string below 100 kB. */
 const framingBytes = 10;
@@ -51,7 +51,7 @@ export class BulkStrings {
     }
   }
 
-  /** Of `chunks`. */
+  /** The total size of `chunks`. */
   get sizeBytes(): number {
     return totalLength(this.#full) + this.#at;
   }
@@ -90,7 +90,7 @@ export class BulkStrings {
     return Array.from({ length: this.count }, next);
   }
 
-  /** Those in it and in its arrays, as views; a null is an empty one. It has no numbers. */
+  /** All strings, nested ones too, as views; a null is an empty one. There must be no numbers. */
   *strings(): Iterable<Uint8Array> {
     for (const chunk of this.chunks) {
       for (let at = 0; at < chunk.length;) {

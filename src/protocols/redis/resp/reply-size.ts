@@ -3,7 +3,7 @@
 import { BulkStrings } from "./bulk-strings.ts";
 import { ErrorReply, isList, type Reply } from "./reply.ts";
 
-/** Of a number, or of the length and the line ends around a string. */
+/** The size of a number, or of the framing of a string. */
 const itemBytes = 12;
 
 /** About as many bytes as are sent. */

@@ -70,7 +70,7 @@ export class BigNumberReply {
 export class DoubleReply {
   readonly kind = "double";
   readonly value: number;
-  /** Of a decimal, which may have more digits than `value`. */
+  /** The text of a decimal, which may have more digits than `value`. */
   readonly exactText: string | undefined;
 
   constructor(value: number, exactText?: string) {

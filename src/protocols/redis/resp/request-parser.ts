@@ -56,12 +56,12 @@ export class RequestParser {
   readonly #chunks = new Fifo<Buffer>();
   #chunksBytes = 0;
   #chunk: Buffer = noChunk;
-  /** That of the chunk: V8 takes as long to tell it as to make a view of it. */
+  /** The chunk's buffer, cached: V8 takes as long to get it as to make a view of it. */
   #buffer: ArrayBufferLike | undefined;
   #at = 0;
   /** The beginning of a line whose end has not come. */
   #line = "";
-  /** Of the request that is being read. */
+  /** The command name of the current request. */
   #name: Uint8Array | undefined;
   /** A copy of the last short one: mostly the next is the same. */
   #lastName: Uint8Array = emptyBytes;
@@ -71,7 +71,7 @@ export class RequestParser {
   #isTooLarge = false;
   /** The argument that is being read across chunks; empty when it is dropped. */
   #bulk: Uint8Array | undefined;
-  /** Of it and of the line end behind it. */
+  /** The bytes of that argument and its CRLF that have not arrived. */
   #bulkBytesMissing = 0;
   #bulkAt = 0;
   /** The length of the argument that exceeds the capacity; -1 for none. */
@@ -232,7 +232,7 @@ export class RequestParser {
     );
   }
 
-  /** Of the next argument; -1 when more bytes must come first. */
+  /** The length of the next argument; -1 until more bytes arrive. */
   #readLength(): number {
     if (this.#line === "") {
       if (this.#at === this.#chunk.length && !this.#advance()) {
@@ -310,7 +310,7 @@ export class RequestParser {
     }
   }
 
-  /** Of a line like "*3"; undefined while its end has not come, NaN when it is no number. */
+  /** Parses a line like "*3"; undefined until its end arrives, NaN if it is no number. */
   #readNumber(tooBig: string): number | undefined {
     const chunk = this.#chunk;
     const from = this.#at + 1;

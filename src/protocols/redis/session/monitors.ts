@@ -7,7 +7,7 @@ import type { CallRecord } from "../commands/scripts/called-commands.ts";
 import { type CommandSpec, shownArguments } from "../commands/spec.ts";
 import type { Session } from "./session.ts";
 
-/** Of an argument, bytes. */
+/** Longer arguments are truncated. */
 const shownBytesMax = 1_024;
 
 export class Monitors {
@@ -51,7 +51,7 @@ export class Monitors {
     }
   }
 
-  /** What EXEC executes, which is nothing if it is aborted, and then EXEC itself. */
+  /** Shows the commands that EXEC has executed, none if it was aborted, and then EXEC itself. */
   feedTransaction(session: Session, executed: readonly CallRecord[]): void {
     if (!this.isEmpty) {
       executed.forEach((line) => this.feed(session, line));
@@ -59,7 +59,7 @@ export class Monitors {
     }
   }
 
-  /** What a script has called. */
+  /** Shows the commands that a script has called. */
   feedScriptCalls(lines: readonly CallRecord[]): void {
     for (const { databaseIndex, name, args } of this.isEmpty ? [] : lines) {
       this.#send(`${databaseIndex} lua`, [utf8(name), ...args]);

@@ -14,7 +14,7 @@ import { ErrorReply } from "../resp/reply.ts";
 import { DatabaseSwaps } from "./database-swaps.ts";
 
 /**
- * Of one client: EXEC checks all at once. A key counts twice, as bytes and as a name.
+ * For one client, since EXEC checks all at once. A key counts twice, as bytes and as a name.
  * @limit redis: Memory of a client's watched keys, about 120,000 short ones. `WATCH` fails, and
  * `EXEC` does nothing.
  */
@@ -95,7 +95,7 @@ export class MissingKeys {
   }
 }
 
-/** Of one client. */
+/** The watched keys of one client. */
 export class WatchedKeys {
   readonly #missing: MissingKeys;
   readonly #swaps: DatabaseSwaps;

@@ -18,7 +18,7 @@ export class CommandMetrics {
   readonly #slow: SlowRequests;
   readonly #waitingCommands: ReadonlySet<string>;
   readonly #kinds = new Map<string, CommandKind>();
-  /** Of the last command: mostly the next one is the same. */
+  /** Caches the last lookup: the next command is mostly the same. */
   #lastName = "";
   #last: CommandKind | undefined;
 

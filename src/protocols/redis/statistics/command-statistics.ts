@@ -22,7 +22,7 @@ export class CommandStatistics {
   readonly commands = new Map<string, CommandFigures>();
   /** By code, as "WRONGTYPE". */
   readonly errors = new Map<string, number>();
-  /** Of the last command: mostly the next one is the same. */
+  /** Caches the last lookup: the next command is mostly the same. */
   #lastName = "";
   #last: CommandFigures | undefined;
 

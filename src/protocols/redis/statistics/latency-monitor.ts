@@ -1,6 +1,6 @@
 // LATENCY: when commands took longer than `latency-monitor-threshold`, second by second.
 
-/** Of each event. */
+/** Kept for each event. */
 const samplesMax = 160;
 
 export interface LatencySample {

@@ -28,11 +28,11 @@ export interface SlowCommand {
 
 interface Entry extends Omit<SlowCommand, "name" | "typedName" | "args"> {
   readonly id: number;
-  /** Of all arguments, the name included. */
+  /** The number of arguments, the name included. */
   readonly count: number;
   /** The beginnings of the arguments that are kept, in one copy. */
   readonly bytes: Uint8Array;
-  /** Of each of these as a whole. */
+  /** The full length of each kept argument. */
   readonly lengths: readonly number[];
 }
 
@@ -43,7 +43,7 @@ export class SlowLog {
   #entriesMax = 128;
   /** The newest last. */
   #entries: Entry[] = [];
-  /** Those of this tick: the first ones, and the slowest of each name among the others. */
+  /** The commands of this tick: the first ones, and the slowest of each name among the others. */
   #pending: SlowCommand[] = [];
   readonly #slowest = new Map<string, SlowCommand>();
   #nextId = 0;

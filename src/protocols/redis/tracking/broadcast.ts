@@ -20,7 +20,7 @@ export class Broadcast {
   readonly keys: readonly ChangedKey[];
   /** Unique within its prefix. */
   readonly #id: string;
-  /** Of the runs of broadcasts that end with this one. */
+  /** Caches the messages for runs of broadcasts that end with this one. */
   readonly #messages = new Map<string, Invalidation | undefined>();
 
   constructor(time: number, prefix: string, keys: readonly ChangedKey[]) {

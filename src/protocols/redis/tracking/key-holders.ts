@@ -3,7 +3,7 @@
 
 import { NameMap } from "../name-map.ts";
 
-/** What a key and its holder take beside the name, bytes, about. */
+/** The approximate overhead of a key and its holder. */
 const pairOverheadBytes = 150;
 
 export class KeyHolders<Holder extends object> {
@@ -18,7 +18,7 @@ export class KeyHolders<Holder extends object> {
     return this.#holders.size;
   }
 
-  /** Of keys and holders. */
+  /** The number of pairs of a key and a holder. */
   get pairs(): number {
     return this.#pairs;
   }

@@ -18,7 +18,7 @@ export class RecentChanges {
   readonly #clock: Pick<Clock, "soon">;
   #byName = new NameMap<Change[]>();
   #lastTime = 0;
-  /** Of the last change that is not kept. */
+  /** The time of the last change that is not kept. */
   #forgottenTime = 0;
 
   constructor(clock: Pick<Clock, "soon">) {

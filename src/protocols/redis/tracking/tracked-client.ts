@@ -225,7 +225,7 @@ export class TrackedClient implements CachingClient {
     this.#flushBroadcasts();
   }
 
-  /** Of all keys, or of one that the client has read or is reading. */
+  /** All keys have changed, or one that the client has read or is reading. */
   changed(change: Change): void {
     if (!this.#isExecuting) {
       this.#notify(change, false);
@@ -236,7 +236,7 @@ export class TrackedClient implements CachingClient {
     }
   }
 
-  /** Of keys with one of its prefixes. */
+  /** Keys with one of its prefixes have changed. */
   onBroadcast(broadcast: Broadcast): void {
     if (!this.#isExecuting) {
       this.#batch(broadcast);
@@ -265,7 +265,7 @@ export class TrackedClient implements CachingClient {
     return !isBroadcast && (choice === "optin" ? caching === true : caching !== false);
   }
 
-  /** Of a read that runs at this moment. */
+  /** The position of a read that runs now. */
   #now(): LogPosition {
     return { time: this.#tracking.time + 1, from: 0, to: 0 };
   }

@@ -37,7 +37,7 @@ export class Tracking {
   readonly #changes: ChangeFeed;
   readonly #clock: Pick<Clock, "soon" | "after">;
   readonly #member: WatchedMember;
-  /** For what clients have read, whatever the number of keys. */
+  /** The memory limit of the table, whatever the number of keys. */
   readonly #rememberedBytesMax: number;
   readonly #clients = new Set<CachingClient>();
   /** What clients have read before. */
@@ -46,7 +46,7 @@ export class Tracking {
   readonly #beingRead = new KeyHolders<CachingClient>();
   /** The clients in BCAST mode, by prefix. */
   readonly #prefixes = new Map<string, Set<CachingClient>>();
-  /** Of the prefixes, so that a key is looked up once for each. */
+  /** The distinct lengths of the prefixes: a key is looked up once for each. */
   #prefixLengths: readonly number[] = [];
   /** A logical clock, which counts the entries of the change feed. */
   #time = 0;

@@ -1,7 +1,7 @@
 // Random requests of the binary protocol: a header of 24 bytes, then extras, key and value.
 
 import type { SeededRng } from "../../../../src/base/index.ts";
-import type { RawClient } from "../../redis/support/door-world.ts";
+import type { RawClient } from "../../redis/support/front-end-world.ts";
 import type { Dialect } from "./compare.ts";
 
 const headerBytes = 24;

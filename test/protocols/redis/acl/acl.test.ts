@@ -3,7 +3,7 @@
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectTo, portOf, SecuredCluster } from "../../../admission/secured-cluster.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
 
 let secured: SecuredCluster;

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type EmbeddedNode, startNode } from "../../../../src/server/start-node.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
 let node: EmbeddedNode;

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestNode } from "../../../../src/testing/index.ts";
 import { portOf } from "../../../admission/secured-cluster.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 
 let member: Awaited<ReturnType<typeof startTestNode>>;
 

@@ -8,7 +8,7 @@ import { Samples } from "../../../../src/protocols/redis/statistics/samples.ts";
 import { startServer } from "../../../../src/server/member-server.ts";
 import { configOf } from "../../../../src/server/node-options.ts";
 import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
-import { RawClient } from "../support/door-world.ts";
+import { RawClient } from "../support/front-end-world.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
 const portOf = (url: string): number => Number(new URL(url).port);

@@ -1,11 +1,11 @@
 // Which connections CLIENT LIST and CLIENT KILL choose.
 
 import { expect, it, vi } from "vitest";
-import { DoorWorld, talk } from "../support/door-world.ts";
+import { FrontEndWorld, talk } from "../support/front-end-world.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
 it("lists subscribers apart from other clients", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   await talk(world.connect(), [["SUBSCRIBE a", "*3;$9;subscribe;$1;a;:1;"]]);
   const client = await Resp3Client.connect(world.port);
   const flagsOf = async (type: string) =>
@@ -16,7 +16,7 @@ it("lists subscribers apart from other clients", async () => {
 });
 
 it("closes the connections that are old enough, but not that of who asks", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const old = await talk(world.connect(), [["PING", "+PONG;"]]);
   const asking = await talk(world.connect(), [
     ["CLIENT KILL MAXAGE 0", "-ERR maxage should be greater than 0;"],
@@ -32,7 +32,7 @@ it("closes the connections that are old enough, but not that of who asks", async
 });
 
 it("answers a client that closes its own connection, and executes nothing behind it", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   await talk(world.connect(), [
     ["CLIENT KILL TYPE normal SKIPME yes", ":0;"],
     ["CLIENT KILL TYPE normal SKIPME no;SET behind 1", ":1;<closed>"],

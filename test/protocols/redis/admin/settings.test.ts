@@ -1,14 +1,14 @@
 // Which values CONFIG SET takes, and how CONFIG GET shows them.
 
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { DoorWorld } from "../support/door-world.ts";
+import { FrontEndWorld } from "../support/front-end-world.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
-let world: DoorWorld;
+let world: FrontEndWorld;
 let client: Resp3Client;
 
 beforeAll(async () => {
-  world = await DoorWorld.open();
+  world = await FrontEndWorld.open();
   client = await Resp3Client.connect(world.port);
 });
 

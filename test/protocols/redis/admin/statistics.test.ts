@@ -2,14 +2,14 @@
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LatencyEvent } from "../../../../src/protocols/redis/statistics/latency-monitor.ts";
-import { DoorWorld, talk } from "../support/door-world.ts";
+import { FrontEndWorld, talk } from "../support/front-end-world.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
 
-let world: DoorWorld;
+let world: FrontEndWorld;
 let client: Resp3Client;
 
 beforeAll(async () => {
-  world = await DoorWorld.open();
+  world = await FrontEndWorld.open();
   client = await Resp3Client.connect(world.port);
 });
 

@@ -12,12 +12,12 @@ import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
 import { type Plain, plain } from "../support/command-world.ts";
-import { DoorWorld, talk } from "../support/door-world.ts";
+import { FrontEndWorld, talk } from "../support/front-end-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
-import { startThree, WaitingCluster, waitOf } from "./waiting-cluster.ts";
+import { startThree, BlockingCluster, waitOf } from "./blocking-cluster.ts";
 
 it("gives each element to one client, in the order in which they came", async () => {
-  const world = await WaitingCluster.start(1);
+  const world = await BlockingCluster.start(1);
   const { leader } = world.redis.cluster;
   await world.wait(leader, "a", "BLPOP k l 0");
   await world.wait(leader, "b", "BRPOP k 0");
@@ -63,23 +63,23 @@ it("serves the clients of all members in the order in which they came", async ()
 });
 
 it("hands over in the entry that pushes the element, to clients of the same member", async () => {
-  const world = await WaitingCluster.start(1);
+  const world = await BlockingCluster.start(1);
   const { leader } = world.redis.cluster;
   await world.wait(leader, "a", "BLMOVE k l LEFT RIGHT 0");
   await world.wait(leader, "b", "BLMOVE l m LEFT RIGHT 0");
   await world.wait(leader, "c", "BLPOP k 0");
   await world.wait(leader, "d", "BLPOP k 0");
   await world.wait(leader, "z", "BZPOPMIN k 0");
-  expect(await world.supply(leader, "RPUSH k 1 2", "ZADD other 1 x")).toBe(1);
+  expect(await world.push(leader, "RPUSH k 1 2", "ZADD other 1 x")).toBe(1);
   expect(world.served.splice(0).sort()).toEqual(['a "1"', 'b "1"', 'c ["k","2"]']);
   expect(await world.run(leader, "LRANGE m 0 -1", "EXISTS k l")).toEqual([["1"], 0]);
   // What brings nothing after all leaves them waiting.
   await world.run(leader, "SET k x");
-  await world.supply(leader, "RPUSH k 3");
+  await world.push(leader, "RPUSH k 3");
   await world.run(leader, "DEL k");
-  expect(await world.supply(leader, "ZADD k 1 m")).toBe(1);
+  expect(await world.push(leader, "ZADD k 1 m")).toBe(1);
   expect(world.served).toEqual(['z ["k","m",1]']);
-  expect(await world.supply(leader, "RPUSH k 4")).toBe(1);
+  expect(await world.push(leader, "RPUSH k 4")).toBe(1);
   expect(world.served.slice(1)).toEqual(['d ["k","4"]']);
 });
 
@@ -124,7 +124,7 @@ it("skips the clients of a member that is gone, and lets a slow one keep their p
 });
 
 it("gives new entries of a stream to every reader, and to one of a group", async () => {
-  const world = await WaitingCluster.start(2);
+  const world = await BlockingCluster.start(2);
   const { leader, follower } = world.redis.cluster;
   await world.run(leader, "XADD s 1 f old", "XGROUP CREATE s g $");
   await world.wait(leader, "a", "XREAD BLOCK 0 STREAMS s none $ $");
@@ -146,7 +146,7 @@ it("gives new entries of a stream to every reader, and to one of a group", async
 it.each(["BLPOP k 0", "XREAD BLOCK 0 STREAMS k $"])(
   "unblocks %s before it is known that there is nothing",
   async (line) => {
-    const world = await WaitingCluster.start(2);
+    const world = await BlockingCluster.start(2);
     const { follower } = world.redis.cluster;
     const [blocked, client, command] = [
       world.blockedOn(follower),
@@ -164,7 +164,7 @@ it.each(["BLPOP k 0", "XREAD BLOCK 0 STREAMS k $"])(
 );
 
 it("answers each mention of a stream that a waiting reader names twice", async () => {
-  const world = await WaitingCluster.start(1);
+  const world = await BlockingCluster.start(1);
   const { leader } = world.redis.cluster;
   await world.run(leader, "XADD s 1 f old");
   await world.wait(leader, "a", "XREAD BLOCK 0 STREAMS s s 0 1");
@@ -190,7 +190,7 @@ it("serves the next client after its member was cut off during the attempt of th
 });
 
 it("waits on a connection as Redis does", async () => {
-  const world = await DoorWorld.open();
+  const world = await FrontEndWorld.open();
   onTestFinished(() => world[Symbol.asyncDispose]());
   const other = world.connect();
   const clients = async (count: number): Promise<void> => {
@@ -248,7 +248,7 @@ it("waits on a connection as Redis does", async () => {
 const mishaps = ["none", "no room", "its user is deleted"];
 
 it.each(mishaps)("puts back what was popped for a gone client; mishap: %s", async (mishap) => {
-  const world = await WaitingCluster.start(3);
+  const world = await BlockingCluster.start(3);
   const { leader, follower } = world.redis.cluster;
   const many = Array.from({ length: 400 }, (_, at) => at);
   const lines = [
@@ -302,7 +302,7 @@ function processOf({ process }: SimMember): SimProcess {
 }
 
 it("serves very many clients of one key without looking at all of them for each", async () => {
-  const clients = await WaitingCluster.start(1);
+  const clients = await BlockingCluster.start(1);
   const { leader } = clients.redis.cluster;
   const looks = vi.spyOn(LocalQueue.prototype, "firstWaiters");
   onTestFinished(() => looks.mockRestore());
@@ -360,7 +360,7 @@ it("hands a released entry to one client with CLAIM at once, and none to one tha
 });
 
 it("does not let every client with CLAIM make an attempt for each entry", async () => {
-  const world = await WaitingCluster.start(1);
+  const world = await BlockingCluster.start(1);
   const { cluster } = world.redis;
   const { leader } = cluster;
   await world.run(leader, "XADD s 1 f v", "XADD s 2 f v", "XGROUP CREATE s g 0");
@@ -383,7 +383,7 @@ it("does not let every client with CLAIM make an attempt for each entry", async 
 });
 
 it("lets no client that waits overtake the push of another user", async () => {
-  const { redis } = await WaitingCluster.start(1);
+  const { redis } = await BlockingCluster.start(1);
   const userOf = (user: string) => ({ user, authRevision: 1 });
   await redis.on(redis.cluster.leader, async (data) => {
     void data.commands.run(userOf("ann"), [commandOf("SET other 1")]);

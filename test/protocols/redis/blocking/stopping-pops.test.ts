@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished } from "vitest";
 import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
 const portOf = ({ clientUrl }: TestMember): number => Number(new URL(clientUrl).port);

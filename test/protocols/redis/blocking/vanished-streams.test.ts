@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { wrongType } from "../../../../src/protocols/redis/commands/execution/execution.ts";
-import { startThree } from "./waiting-cluster.ts";
+import { startThree } from "./blocking-cluster.ts";
 
 const noGroup = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option";
 

@@ -2,18 +2,18 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WaitQueues } from "../../../../src/protocols/redis/commands/blocking/wait-queues.ts";
-import { startThree, WaitingCluster } from "./waiting-cluster.ts";
+import { startThree, BlockingCluster } from "./blocking-cluster.ts";
 
 const names = "abcdefgh".split("");
 
 /** Who was served, and with which of the elements. */
-function servedOf({ served }: WaitingCluster): string[] {
+function servedOf({ served }: BlockingCluster): string[] {
   return served.map((each) => `${each[0]} ${each.match(/v\d/g)?.join(" ")}`);
 }
 
 /** In `line`, "@" is the name of the client. A try that finds nothing joins its line again. */
 async function waitingFor(line: string) {
-  const world = await WaitingCluster.start(1);
+  const world = await BlockingCluster.start(1);
   const { leader } = world.redis.cluster;
   await world.run(leader, "XGROUP CREATE s g 0 MKSTREAM");
   for (const name of names) {
@@ -41,7 +41,7 @@ const queues = [
 
 it.each(queues)("serves %s in the entry of a pipeline", async (waiting, adding, expected) => {
   const { world, leader, vainTries, entries, served } = await waitingFor(waiting);
-  await world.supply(leader, ...linesOf(adding));
+  await world.push(leader, ...linesOf(adding));
   expect(served()).toEqual(expected);
   expect(entries).toHaveBeenCalledTimes(1);
   expect(vainTries).not.toHaveBeenCalled();
@@ -49,7 +49,7 @@ it.each(queues)("serves %s in the entry of a pipeline", async (waiting, adding, 
 
 it.each(queues)("serves %s in the entry that several producers share", async (waiting, adding) => {
   const { world, leader, vainTries, entries, served } = await waitingFor(waiting);
-  await world.supplyAll(
+  await world.pushAll(
     leader,
     linesOf(adding).map((line) => [line]),
   );
@@ -71,7 +71,7 @@ it.each(queues)(
 
 it("hands over all members of one ZADD in its entry", async () => {
   const { world, leader, entries, served } = await waitingFor("BZPOPMIN k 0");
-  await world.supply(leader, `ZADD k NX ${linesOf("# v#").join(" ")}`);
+  await world.push(leader, `ZADD k NX ${linesOf("# v#").join(" ")}`);
   expect(served()).toEqual(oneEach);
   expect(entries).toHaveBeenCalledTimes(1);
 });
@@ -90,6 +90,6 @@ it.each(queues)("serves %s in order over several members", async (waiting, addin
     const name = names[at] as string;
     await world.wait(member, name, waiting.replace("@", name));
   }
-  await world.supply(leader, ...linesOf(adding));
+  await world.push(leader, ...linesOf(adding));
   expect(servedOf(world)).toEqual(expected);
 });

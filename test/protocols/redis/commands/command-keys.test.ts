@@ -1,12 +1,12 @@
 // COMMAND GETKEYS and GETKEYSANDFLAGS: which arguments are keys, and what becomes of them.
 
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { DoorWorld } from "../support/door-world.ts";
+import { FrontEndWorld } from "../support/front-end-world.ts";
 
-let world: DoorWorld;
+let world: FrontEndWorld;
 
 beforeAll(async () => {
-  world = await DoorWorld.open();
+  world = await FrontEndWorld.open();
 });
 
 afterAll(() => world[Symbol.asyncDispose]());

@@ -9,7 +9,7 @@ import { BlockingAttempts } from "../../../../src/protocols/redis/commands/block
 import type { SimProcess } from "../../../sim/process.ts";
 import { CommandWorld } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
-import { startThree, waitOf } from "../blocking/waiting-cluster.ts";
+import { startThree, waitOf } from "../blocking/blocking-cluster.ts";
 
 function worldWith(...lines: readonly string[]): CommandWorld {
   const world = new CommandWorld();
@@ -124,7 +124,7 @@ it("lets EXACTLY wait for its number, on any member, and holds up nobody meanwhi
   expect(world.served).toEqual([]);
   await world.run(second, "RPUSH k 4 5 6");
   expect(world.served.splice(0)).toEqual(['a ["2","3","4"]']);
-  await world.supply(second, "RPUSH k 7");
+  await world.push(second, "RPUSH k 7");
   expect(world.served.splice(0)).toEqual(['b ["5","6","7"]']);
 });
 

@@ -1,7 +1,7 @@
 // Key specifications, flags, categories and tips in COMMAND. Clients route and cache by them.
 
 import { beforeAll, expect, it } from "vitest";
-import { DoorWorld } from "../support/door-world.ts";
+import { FrontEndWorld } from "../support/front-end-world.ts";
 import type { Answer } from "./answers.ts";
 import { Connection } from "./connection.ts";
 import { isRedis70, isRedisInstalled, RedisServer } from "./redis-server.ts";
@@ -43,7 +43,7 @@ async function metadataOf(port: number): Promise<Map<string, Metadata>> {
 let here: Map<string, Metadata>;
 
 beforeAll(async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   here = await metadataOf(world.port);
   // It is refused, whatever its keys.
   here.delete("migrate");
@@ -56,7 +56,7 @@ it("has specifications for exactly the commands with keys", () => {
 });
 
 it("has an empty set for no subcommands in RESP3, as Redis does", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   using connection = await Connection.open(world.port);
   const lines = ["HELLO 3", "COMMAND INFO get object|encoding"].map((line) => line.split(" "));
   const [, rows] = (await connection.run(lines)).answers as [Answer, Row[]];
@@ -70,7 +70,7 @@ it("has categories for every command, so that none slips through a rule such as 
 });
 
 it("reports for each subcommand its own flags", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   using connection = await Connection.open(world.port);
   const names = ["acl|setuser", "acl|whoami", "function|load", "function|list"];
   const [rows] = (await connection.run([["COMMAND", "INFO", ...names]])).answers as [Row[]];

@@ -5,7 +5,7 @@ import { SeededRng } from "../../../../src/base/index.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { type CommandLine, Connection } from "./connection.ts";
 import { isRedisInstalled, RedisServer } from "./redis-server.ts";
-import { DoorWorld } from "../support/door-world.ts";
+import { FrontEndWorld } from "../support/front-end-world.ts";
 
 const isInstalled = isRedisInstalled();
 
@@ -25,7 +25,7 @@ function scriptsOf(text: string, start = "return"): CommandLine[] {
 /** Each of `lines` in both versions of the protocol. */
 async function compare(lines: readonly CommandLine[]): Promise<void> {
   await using server = await RedisServer.start();
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   using connection = await Connection.open(world.port);
   for (const version of ["2", "3"]) {
     const answersOf = async (peer: Pick<Connection, "run">) => {
@@ -160,7 +160,7 @@ it.skipIf(!isInstalled)("takes and refuses rare arguments of commands on the con
 
 it.skipIf(!isInstalled)("lists the commands of a category", async () => {
   await using server = await RedisServer.start();
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   using connection = await Connection.open(world.port);
   const namesAt = async (peer: Pick<Connection, "run">) => {
     const { answers } = await peer.run(commandsOf("COMMAND LIST FILTERBY ACLCAT Geo"));

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { PipelinedSocket } from "../../../../src/net/listener/index.ts";
 import { type EmbeddedNode, startNode } from "../../../../src/server/start-node.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 
 let node: EmbeddedNode;
 

@@ -5,7 +5,7 @@ import { nobody } from "../../../../src/base/index.ts";
 import { exhausted, tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import type { DataCommand } from "../../../../src/protocols/redis/index.ts";
 import { ErrorReply, type Reply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { DoorWorld, talk } from "../support/door-world.ts";
+import { FrontEndWorld, talk } from "../support/front-end-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 const times = (count: number, line: string): DataCommand[] =>
@@ -69,7 +69,7 @@ it("does not take a pipeline with a refused command for one", async () => {
 });
 
 it("bounds the replies of commands that are not on data", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const count = 8_400;
   const client = await talk(world.connect(), [
     [`CLIENT SETNAME ${"n".repeat(4_000)}`, "+OK;"],
@@ -84,7 +84,7 @@ it("bounds the replies of commands that are not on data", async () => {
 });
 
 it("bounds the time for which these hold the member", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const client = await talk(world.connect(), [
     ["MULTI;PING;ROLE;PING", "+OK;+QUEUED;+QUEUED;+QUEUED;"],
   ]);

@@ -7,7 +7,7 @@ import { startServer } from "../../../../src/server/member-server.ts";
 import { configOf } from "../../../../src/server/node-options.ts";
 import { startTestCluster } from "../../../../src/testing/index.ts";
 import { hashOf } from "../../../../src/state/keyspace/index.ts";
-import { RawClient } from "../support/door-world.ts";
+import { RawClient } from "../support/front-end-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
 

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { DataReadService } from "../../../../src/node/reads/data-read-service.ts";
 import { endOfInputMsMax } from "../../../../src/protocols/redis/connection/abandonment.ts";
 import { startNode } from "../../../../src/server/start-node.ts";
-import { RawClient } from "../support/door-world.ts";
+import { RawClient } from "../support/front-end-world.ts";
 
 const request = (line: string): string => {
   const words = line.split(" ");

@@ -10,7 +10,7 @@ import { evict, KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { headsRange } from "../../../../src/state/keyspace/records.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimProcess } from "../../../sim/process.ts";
-import { waitOf } from "../blocking/waiting-cluster.ts";
+import { waitOf } from "../blocking/blocking-cluster.ts";
 import { Replica } from "../replicas/replica.ts";
 import { CommandWorld, type Plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";

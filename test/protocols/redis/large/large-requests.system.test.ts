@@ -7,15 +7,15 @@ import { BufferedTotal } from "../../../../src/net/listener/index.ts";
 import { RequestParser } from "../../../../src/protocols/redis/resp/request-parser.ts";
 import { startServer } from "../../../../src/server/member-server.ts";
 import { configOf } from "../../../../src/server/node-options.ts";
-import { DoorWorld, RawClient, talk } from "../support/door-world.ts";
+import { FrontEndWorld, RawClient, talk } from "../support/front-end-world.ts";
 
 const mebibyte = 1024 * 1024;
 
 const request = (...words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 
-async function open(buffered: BufferedTotal): Promise<DoorWorld> {
-  const world = await DoorWorld.open(buffered);
+async function open(buffered: BufferedTotal): Promise<FrontEndWorld> {
+  const world = await FrontEndWorld.open(buffered);
   onTestFinished(() => world[Symbol.asyncDispose]());
   return world;
 }

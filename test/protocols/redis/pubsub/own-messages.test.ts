@@ -3,7 +3,7 @@
 import { it } from "vitest";
 import { startTestCluster } from "../../../../src/testing/index.ts";
 import { portOf } from "../../../admission/secured-cluster.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 
 it("answers a command before its message", async () => {
   await using cluster = await startTestCluster(3, { electionTimeoutMs: 3_000 });

@@ -1,11 +1,11 @@
 // A client that asks for the debugger counts on its script changing nothing.
 
 import { expect, onTestFinished, test } from "vitest";
-import { DoorWorld } from "../support/door-world.ts";
+import { FrontEndWorld } from "../support/front-end-world.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
 test.each(["YES", "sync"])("no script runs after SCRIPT DEBUG %s", async (mode) => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const client = await Resp3Client.connect(world.port);
   onTestFinished(() => client.close());
   const script = "EVAL return(redis.call('DEL','precious')) 0";

@@ -1,13 +1,13 @@
 // CLIENT TRACKING as a client sees it, message by message.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Dialog, DoorWorld, talk } from "../support/door-world.ts";
+import { type Dialog, FrontEndWorld, talk } from "../support/front-end-world.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
 
-let world: DoorWorld;
+let world: FrontEndWorld;
 
 beforeAll(async () => {
-  world = await DoorWorld.open();
+  world = await FrontEndWorld.open();
 });
 
 afterAll(async () => {
@@ -154,7 +154,7 @@ test("all keys of a client are invalidated when too many change during its comma
 });
 
 test("all keys of a client that leaves are forgotten, and those of others stay", async () => {
-  await using own = await DoorWorld.open();
+  await using own = await FrontEndWorld.open();
   const staying = await Resp3Client.connect(own.port);
   const leaving = await Resp3Client.connect(own.port);
   await Promise.all([staying, leaving].map((client) => client.send("CLIENT TRACKING ON")));

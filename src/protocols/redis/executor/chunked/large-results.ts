@@ -1,6 +1,6 @@
-// ZUNIONSTORE, COPY and the like, when they are too much work for one entry of the log. The member
-// computes the result in a long read, and writes it in parts to a staging key, which then replaces
-// the target.
+// ZUNIONSTORE, COPY and the like, when they are too much work for one entry of the log
+// (docs/decisions/large-commands.md). The member computes the result in a long read, and writes it
+// in parts to a staging key, which then replaces the target.
 
 import { type Caller, system, utf8 } from "../../../../base/index.ts";
 import {
@@ -31,7 +31,7 @@ const cancelled = new ErrorReply(
 );
 
 interface Snapshot extends StoredResult {
-  /** Of the target. */
+  /** The version of the target when the result was read. */
   readonly version: string;
 }
 

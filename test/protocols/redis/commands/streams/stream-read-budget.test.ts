@@ -3,7 +3,7 @@
 import { expect, it, vi } from "vitest";
 import { StreamEntries } from "../../../../../src/state/keyspace/index.ts";
 import { CommandWorld } from "../../support/command-world.ts";
-import { WaitingCluster } from "../../blocking/waiting-cluster.ts";
+import { BlockingCluster } from "../../blocking/blocking-cluster.ts";
 
 /** In a reply an entry takes 31 bytes, and the name of its stream 11. */
 function filled(): CommandWorld {
@@ -78,7 +78,7 @@ it("reads at most twice what fits", () => {
 });
 
 it("holds for clients that have waited", async () => {
-  const world = await WaitingCluster.start(3);
+  const world = await BlockingCluster.start(3);
   const { leader, follower } = world.redis.cluster;
   await world.run(leader, "XGROUP CREATE a g 0 MKSTREAM");
   await world.wait(follower, "x", "XREAD MAXSIZE 1 BLOCK 0 STREAMS a $");

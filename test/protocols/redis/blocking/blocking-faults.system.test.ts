@@ -9,7 +9,7 @@ import { healthyLink } from "../../../sim/devices/network.ts";
 import { pick } from "../../../sim/options.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { RedisCluster } from "../support/redis-cluster.ts";
-import { elementsIn, type QueueKind, WaitingLife } from "./waiting-life.ts";
+import { elementsIn, type QueueKind, BlockingSimulation } from "./blocking-simulation.ts";
 
 const group = "XREADGROUP GROUP g c";
 const kinds: Record<string, QueueKind> = {
@@ -69,7 +69,7 @@ function deafen(cluster: VirtualCluster, member: SimMember): () => void {
 }
 
 /** Ends when the cluster has been well for long. */
-async function playRound(cluster: VirtualCluster, life: WaitingLife, rng: SeededRng) {
+async function playRound(cluster: VirtualCluster, simulation: BlockingSimulation, rng: SeededRng) {
   const heals = new Map<SimMember, () => void>();
   const faultsMax = rng.below(3);
   const toggleFault = (member: SimMember): void => {
@@ -78,9 +78,18 @@ async function playRound(cluster: VirtualCluster, life: WaitingLife, rng: Seeded
       heals.set(member, pick(rng, [...memberFaults, deafen, deafen])(cluster, member));
     }
   };
-  const wait = (member: SimMember): void => life.wait(member);
-  const supply = (member: SimMember): void => life.supply(member);
-  const actions = [wait, wait, wait, supply, supply, toggleFault, toggleFault, () => life.leave()];
+  const wait = (member: SimMember): void => simulation.wait(member);
+  const push = (member: SimMember): void => simulation.push(member);
+  const actions = [
+    wait,
+    wait,
+    wait,
+    push,
+    push,
+    toggleFault,
+    toggleFault,
+    () => simulation.leave(),
+  ];
   const pausesMs = [0, 0.3, 1, 2, ...pick(rng, [[], [50, 600, 9_000]])];
   for (let step = 0; step < 12; step++) {
     pick(rng, actions)(pick(rng, cluster.world.members));
@@ -100,22 +109,24 @@ it.each(Object.entries(kinds))(
     const redis = await RedisCluster.start(3, options);
     const { cluster } = redis;
     await redis.run(cluster.leader, ...kind.prepare);
-    const life = new WaitingLife(rng, kind);
+    const simulation = new BlockingSimulation(rng, kind);
     for (let round = 0; round < 30; round++) {
-      await playRound(cluster, life, rng);
-      const killed = [...life.waiters].filter(({ door }) => !door.process.alive);
-      killed.forEach((waiter) => life.waiters.delete(waiter));
+      await playRound(cluster, simulation, rng);
+      const killed = [...simulation.waiters].filter(({ door }) => !door.process.alive);
+      killed.forEach((waiter) => simulation.waiters.delete(waiter));
       for (const key of ["a", "b"]) {
-        const waiters = [...life.waiters].filter(({ keys }) => keys.includes(key));
+        const waiters = [...simulation.waiters].filter(({ keys }) => keys.includes(key));
         const rest = elementsIn(await redis.run(cluster.leader, kind.rest.replace(/\bK\b/, key)));
         expect(waiters.some(({ takenMin }) => takenMin <= rest.length) ? rest : []).toEqual([]);
-        life.taken.push(...rest);
+        simulation.taken.push(...rest);
       }
-      const taken = new Set(life.taken);
-      expect(taken.size).toBe(life.taken.length);
-      const missing = life.acknowledged.splice(0).filter((element) => !taken.has(element));
-      expect(missing.length).toBeLessThanOrEqual(takenMax * (life.takeExcuses() + killed.length));
+      const taken = new Set(simulation.taken);
+      expect(taken.size).toBe(simulation.taken.length);
+      const missing = simulation.acknowledged.splice(0).filter((element) => !taken.has(element));
+      expect(missing.length).toBeLessThanOrEqual(
+        takenMax * (simulation.takeExcuses() + killed.length),
+      );
     }
-    expect(life.taken.length).toBeGreaterThan(10);
+    expect(simulation.taken.length).toBeGreaterThan(10);
   },
 );

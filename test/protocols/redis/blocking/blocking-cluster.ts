@@ -16,7 +16,7 @@ import type { SimProcess } from "../../../sim/process.ts";
 import { plain, type Plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
-export class WaitingCluster {
+export class BlockingCluster {
   readonly redis: RedisCluster;
   readonly #blocked = new Map<SimMember, BlockedClients>();
   readonly #data = new Map<SimMember, Executor>();
@@ -27,8 +27,8 @@ export class WaitingCluster {
     this.redis = redis;
   }
 
-  static async start(members: number): Promise<WaitingCluster> {
-    return new WaitingCluster(await RedisCluster.start(members));
+  static async start(members: number): Promise<BlockingCluster> {
+    return new BlockingCluster(await RedisCluster.start(members));
   }
 
   blockedOn(member: SimMember): BlockedClients {
@@ -57,12 +57,12 @@ export class WaitingCluster {
   }
 
   /** As connections do with commands of their clients. Returns how many steps changed data. */
-  supply(member: SimMember, ...lines: string[]): Promise<number> {
-    return this.supplyAll(member, [lines]);
+  push(member: SimMember, ...lines: string[]): Promise<number> {
+    return this.pushAll(member, [lines]);
   }
 
   /** The same for several connections at a time. */
-  async supplyAll(member: SimMember, pipelines: readonly (readonly string[])[]): Promise<number> {
+  async pushAll(member: SimMember, pipelines: readonly (readonly string[])[]): Promise<number> {
     const blocked = this.blockedOn(member);
     const data = this.#data.get(member) as Executor;
     let steps = 0;
@@ -90,12 +90,12 @@ export class WaitingCluster {
 
 /** `first` and `second` are the followers. */
 interface Three extends Record<"leader" | "first" | "second", SimMember> {
-  readonly world: WaitingCluster;
+  readonly world: BlockingCluster;
   readonly cluster: RedisCluster["cluster"];
 }
 
 export async function startThree(): Promise<Three> {
-  const world = await WaitingCluster.start(3);
+  const world = await BlockingCluster.start(3);
   const { cluster } = world.redis;
   const { leader } = cluster;
   const [first, second] = cluster.world.members.filter((member) => member !== leader) as [

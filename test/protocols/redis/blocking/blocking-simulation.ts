@@ -47,7 +47,7 @@ export function elementsIn(reply: unknown): string[] {
   return JSON.stringify(reply).match(/element\d+/g) ?? [];
 }
 
-export class WaitingLife {
+export class BlockingSimulation {
   readonly waiters = new Set<Waiter>();
   readonly acknowledged: string[] = [];
   readonly taken: string[] = [];
@@ -105,7 +105,7 @@ export class WaitingLife {
     });
   }
 
-  supply(member: SimMember): void {
+  push(member: SimMember): void {
     const line = this.#draw(this.#kind.supplies);
     this.#on(member, async ({ data, blocked }) => {
       const batch = line.split(";").map(commandOf);

@@ -3,12 +3,12 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { BufferedTotal } from "../../../../src/net/listener/index.ts";
 import { ErrorReply } from "../../../../src/protocols/redis/resp/reply.ts";
-import { type Dialog, DoorWorld, type RawClient, talk } from "../support/door-world.ts";
+import { type Dialog, FrontEndWorld, type RawClient, talk } from "../support/front-end-world.ts";
 
-let world: DoorWorld;
+let world: FrontEndWorld;
 
 beforeAll(async () => {
-  world = await DoorWorld.open();
+  world = await FrontEndWorld.open();
 });
 
 afterAll(async () => {
@@ -291,7 +291,7 @@ test("what a client sent before it went is done, though nobody reads the answers
 
 test("what a client that is gone had sent counts as held no more", async () => {
   const buffered = new BufferedTotal(100_000);
-  await using own = await DoorWorld.open(buffered);
+  await using own = await FrontEndWorld.open(buffered);
   const client = own.connect();
   const id = (await client.send("CLIENT ID\r\n").line()).slice(1);
   client.send(`BLPOP nothing 0\r\n*2\r\n$3\r\nGET\r\n$300000\r\n${"x".repeat(200_000)}`);

@@ -17,11 +17,11 @@ import { RedisFrontEnd } from "../../../../src/protocols/redis/index.ts";
 import { Admission } from "../../../../src/admission/index.ts";
 import { memberId } from "../../etcd/fake-node.ts";
 import { noDataOf } from "../../etcd/no-data.ts";
-import { MemoryData } from "./memory-data.ts";
+import { MemoryExecutor } from "./memory-executor.ts";
 
 const auth = new AuthStore();
 
-/** What the door asks of a member, where nobody needs to log in. */
+/** What the front end asks of a member, where nobody needs to log in. */
 const member = {
   auth,
   accessChanges: new AccessChanges(),
@@ -106,14 +106,14 @@ export async function talk(client: RawClient, lines: Dialog): Promise<RawClient>
   return client;
 }
 
-export class DoorWorld implements AsyncDisposable {
-  readonly data = new MemoryData();
+export class FrontEndWorld implements AsyncDisposable {
+  readonly data = new MemoryExecutor();
   readonly port: number;
   readonly #clientPort: ClientPort;
   readonly #admission: Admission;
 
   private constructor(
-    data: MemoryData,
+    data: MemoryExecutor,
     clientPort: ClientPort,
     admission: Admission,
     port: number,
@@ -129,8 +129,8 @@ export class DoorWorld implements AsyncDisposable {
     buffered: BufferedTotal = new BufferedTotal(),
     unreadLimits: Partial<UnreadLimits> = {},
     stateBytesMax?: number,
-  ): Promise<DoorWorld> {
-    const data = new MemoryData();
+  ): Promise<FrontEndWorld> {
+    const data = new MemoryExecutor();
     const admission = new Admission({
       registry: new MetricsRegistry(),
       handle: member,
@@ -162,7 +162,7 @@ export class DoorWorld implements AsyncDisposable {
       tls: false,
       only: new RedisFrontEnd(parts),
     });
-    return new DoorWorld(data, clientPort, admission, port);
+    return new FrontEndWorld(data, clientPort, admission, port);
   }
 
   /** What its connections keep. */

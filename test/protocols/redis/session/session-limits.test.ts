@@ -1,7 +1,7 @@
 // What a connection makes its member remember is bounded, however many commands it takes.
 
 import { expect, it } from "vitest";
-import { DoorWorld, type RawClient, talk } from "../support/door-world.ts";
+import { FrontEndWorld, type RawClient, talk } from "../support/front-end-world.ts";
 
 function send(client: RawClient, name: string, words: readonly string[]): RawClient {
   const lines = [name, ...words].map((word) => `$${word.length}\r\n${word}\r\n`);
@@ -13,7 +13,7 @@ function namesOf(prefix: string, count: number, lengthBytes: number): string[] {
 }
 
 it("refuses to watch too much, and then does not execute the transaction", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const client = world.connect();
   const watch = (prefix: string) => send(client, "WATCH", namesOf(prefix, 2_500, 10_000)).line();
   expect([await watch("a"), await watch("a"), await watch("b")]).toEqual([
@@ -27,19 +27,19 @@ it("refuses to watch too much, and then does not execute the transaction", async
 });
 
 it("does not execute it either after the only WATCH was refused", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const client = send(world.connect(), "WATCH", namesOf("k", 150_000, 8));
   await talk(client, [["MULTI;INCR n;EXEC", "-ERR too many watched keys;+OK;+QUEUED;*-1;"]]);
 });
 
 it("describes a bounded number of commands", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const client = send(world.connect(), "COMMAND", ["INFO", ...new Array(4_097).fill("get")]);
   expect(await client.line()).toBe("-ERR more than 4096 commands");
 });
 
 it("leaves out reports of a transaction that have become too long, but no effect", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const [client, count] = [world.connect(), 3_000];
   const name = "x".repeat(4_096);
   for (const setting of ["SETNAME", "SETINFO LIB-NAME", "SETINFO LIB-VER"]) {

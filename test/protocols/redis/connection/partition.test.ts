@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../../../src/base/index.ts";
 import { PartitionDetector } from "../../../../src/protocols/redis/tracking/partition-detector.ts";
 import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
 
 const patience = { timeout: 20_000 };

@@ -7,7 +7,7 @@ import { budgets, RequestThrottle } from "../../../../src/net/listener/index.ts"
 import { Outage } from "../../../../src/protocols/redis/session/outage.ts";
 import { startTestCluster } from "../../../../src/testing/index.ts";
 import { connectTo, portOf } from "../../../admission/secured-cluster.ts";
-import { RawClient } from "../support/door-world.ts";
+import { RawClient } from "../support/front-end-world.ts";
 
 const patience = { timeout: 40_000 };
 const steady = { electionTimeoutMs: 1_500 };

@@ -4,7 +4,7 @@
 import { expect, it } from "vitest";
 import { BufferedTotal } from "../../../../src/net/listener/index.ts";
 import { startTestCluster } from "../../../../src/testing/index.ts";
-import { DoorWorld, RawClient, talk } from "../support/door-world.ts";
+import { FrontEndWorld, RawClient, talk } from "../support/front-end-world.ts";
 
 const bytesMax = 8 * 1024 * 1024;
 
@@ -38,7 +38,7 @@ const greeds: readonly (readonly [string, (client: string) => readonly string[],
 ];
 
 it.each(greeds)("bounds %s for all connections, and serves others", async (name, argsOf, error) => {
-  await using world = await DoorWorld.open(undefined, {}, bytesMax);
+  await using world = await FrontEndWorld.open(undefined, {}, bytesMax);
   const refusals: string[] = [];
   const clients = namesOf("client", 12).map((each) => {
     const client = send(world.connect(), [name, ...argsOf(each)]);
@@ -60,7 +60,7 @@ it.each(greeds)("bounds %s for all connections, and serves others", async (name,
 });
 
 it("leaves half to the others, and a little to each when all is taken", async () => {
-  await using world = await DoorWorld.open(undefined, {}, bytesMax);
+  await using world = await FrontEndWorld.open(undefined, {}, bytesMax);
   const watch = (name: string, count: number) =>
     send(world.connect(), ["WATCH", ...namesOf(name, count)]).line();
   expect(await watch("greedy", 9_000)).toBe("-ERR too many watched keys");
@@ -79,7 +79,7 @@ it("leaves half to the others, and a little to each when all is taken", async ()
 
 it("bounds the open transactions of many connections, however small each is", async () => {
   const buffered = new BufferedTotal(1024 * 1024);
-  await using world = await DoorWorld.open(buffered);
+  await using world = await FrontEndWorld.open(buffered);
   const answers: string[] = [];
   for (const name of namesOf("key", 100, 40_000)) {
     const client = await talk(world.connect(), [["MULTI", "+OK;"]]);
@@ -91,7 +91,7 @@ it("bounds the open transactions of many connections, however small each is", as
 });
 
 it("counts a shared channel once, for as long as somebody has it", async () => {
-  await using world = await DoorWorld.open();
+  await using world = await FrontEndWorld.open();
   const subscribe = () => talk(world.connect(), [["PSUBSCRIBE p", "*3;$10;psubscribe;$1;p;:1;"]]);
   const first = await subscribe();
   const aloneBytes = world.stateBytes;

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { startTestCluster } from "../../../../src/testing/index.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
-import { runRestlessClients } from "./restless-clients.ts";
+import { runRestlessClients } from "./random-clients.ts";
 
 const seed = chosenSeed();
 const counted = /^(?:(?:connected|blocked|tracking)_clients|pubsub\w+|tracking_total\w+):(?!0).*/gm;

@@ -39,7 +39,7 @@ import {
 import type { RedisPlace, RedisTransaction } from "../../../../src/wire/index.ts";
 import { CommandWorld } from "./command-world.ts";
 
-export class MemoryData
+export class MemoryExecutor
   implements Executor, CommandRunner, TransactionRunner, ChangeFeed, KeyspaceInfo, WaitQueueLog
 {
   readonly commands: CommandRunner = this;

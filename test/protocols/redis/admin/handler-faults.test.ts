@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import type { SessionCommand } from "../../../../src/protocols/redis/admin/command.ts";
 import { sessionCommands } from "../../../../src/protocols/redis/admin/commands.ts";
 import { startNode } from "../../../../src/server/start-node.ts";
-import { RawClient, talk } from "../support/door-world.ts";
+import { RawClient, talk } from "../support/front-end-world.ts";
 
 test("its client gets an error, the member counts it, and both go on", async () => {
   await using node = await startNode({ memory: true, clientUrls: ["http://127.0.0.1:0"] });
