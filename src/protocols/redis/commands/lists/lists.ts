@@ -15,6 +15,7 @@ import { parseNumberedKeys, parsePopCount } from "../arguments/numbered-keys.ts"
 import {
   type Command,
   type CommandContext,
+  type CommandDefinition,
   countBehindKey,
   countOption,
   defineCommands,
@@ -40,8 +41,8 @@ export function notifyRemoval(
   }
 }
 
-function push(isLeft: boolean, needsKey: boolean) {
-  return (context: CommandContext, [key, ...values]: Args): Reply => {
+function push(name: string, isLeft: boolean, needsKey: boolean): CommandDefinition {
+  const execute = (context: CommandContext, [key, ...values]: Args): Reply => {
     const list = listOf(context, key as Uint8Array);
     if (needsKey && list.isEmpty) {
       return 0;
@@ -49,6 +50,14 @@ function push(isLeft: boolean, needsKey: boolean) {
     list.push(values, isLeft);
     context.notify("l", isLeft ? "lpush" : "rpush", key as Uint8Array);
     return list.size;
+  };
+  return {
+    name,
+    arity: -3,
+    flags: ["write", "denyoom", "fast"],
+    keys: "RW insert",
+    ...(!needsKey && { supplies: (args: Args) => args.length - 1 }),
+    execute,
   };
 }
 
@@ -67,9 +76,8 @@ export function popFrom(
   return values;
 }
 
-function pop(isLeft: boolean) {
-  const name = isLeft ? "lpop" : "rpop";
-  return (context: CommandContext, args: Args): Reply => {
+function pop(name: string, isLeft: boolean): CommandDefinition {
+  const execute = (context: CommandContext, args: Args): Reply => {
     const [key, limit] = args as [Uint8Array, Uint8Array?];
     if (args.length > 2) {
       throw new ErrorReply(`ERR wrong number of arguments for '${name}' command`);
@@ -83,6 +91,8 @@ function pop(isLeft: boolean) {
     }
     return listOf(context, key).isEmpty ? nullArray : popFrom(context, key, count, isLeft);
   };
+  const keys = "RW access delete";
+  return { name, arity: -2, flags: ["write", "fast"], keys, cost: countBehindKey, execute };
 }
 
 /** Redis' bounds, both inclusive and from the end if negative, as [from, to). */
@@ -160,52 +170,12 @@ export function lmpop(context: CommandContext, args: Args): Reply {
 }
 
 export const listCommands: readonly Command[] = defineCommands("list", [
-  {
-    name: "lpush",
-    arity: -3,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW insert",
-    supplies: (args) => args.length - 1,
-    execute: push(true, false),
-  },
-  {
-    name: "rpush",
-    arity: -3,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW insert",
-    supplies: (args) => args.length - 1,
-    execute: push(false, false),
-  },
-  {
-    name: "lpushx",
-    arity: -3,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW insert",
-    execute: push(true, true),
-  },
-  {
-    name: "rpushx",
-    arity: -3,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW insert",
-    execute: push(false, true),
-  },
-  {
-    name: "lpop",
-    arity: -2,
-    flags: ["write", "fast"],
-    keys: "RW access delete",
-    cost: countBehindKey,
-    execute: pop(true),
-  },
-  {
-    name: "rpop",
-    arity: -2,
-    flags: ["write", "fast"],
-    keys: "RW access delete",
-    cost: countBehindKey,
-    execute: pop(false),
-  },
+  push("lpush", true, false),
+  push("rpush", false, false),
+  push("lpushx", true, true),
+  push("rpushx", false, true),
+  pop("lpop", true),
+  pop("rpop", false),
   {
     name: "llen",
     arity: 2,

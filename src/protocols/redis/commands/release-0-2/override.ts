@@ -1,4 +1,4 @@
-// How a file of this folder says what a command did in release 0.2.
+// The type of the overrides by which this folder restores the behaviour of release 0.2.
 
 import type { Command } from "../command.ts";
 

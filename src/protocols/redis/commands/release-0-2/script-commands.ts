@@ -1,4 +1,4 @@
-// What scripts of release 0.2 knew of the commands that are not on data.
+// Hides from scripts the connection commands that they could not call in release 0.2.
 
 import type { ConnectionCommandSpec } from "../command.ts";
 

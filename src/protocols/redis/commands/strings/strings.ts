@@ -17,7 +17,13 @@ import {
 } from "../arguments/arguments.ts";
 import { positiveDeadlineOf, timeOptions } from "../arguments/deadline.ts";
 import { addSummands, parseSummand, zeroSummand } from "../arguments/decimal.ts";
-import { type Command, type CommandContext, defineCommand, defineCommands } from "../command.ts";
+import {
+  type Command,
+  type CommandContext,
+  type CommandDefinition,
+  defineCommand,
+  defineCommands,
+} from "../command.ts";
 import { keysAt } from "../key-specs.ts";
 import { stringBytesMax } from "../limits.ts";
 import { inArgumentChunks } from "../long-reads.ts";
@@ -120,13 +126,14 @@ function set(context: CommandContext, args: Args): Reply {
   return wantsOld ? (old ?? null) : isMet ? "OK" : null;
 }
 
-function setWithTime(option: "EX" | "PX", command: string) {
-  return (context: CommandContext, [key, time, value]: Args): Reply => {
+function setWithTime(name: string, option: "EX" | "PX"): CommandDefinition {
+  const execute = (context: CommandContext, [key, time, value]: Args): Reply => {
     const unit = timeOptions[option] as (typeof timeOptions)[string];
-    const deadlineMs = positiveDeadlineOf(time as Uint8Array, unit, context, command);
+    const deadlineMs = positiveDeadlineOf(time as Uint8Array, unit, context, name);
     writeString(context, key as Uint8Array, value as Uint8Array, deadlineMs);
     return "OK";
   };
+  return { name, arity: 4, flags: ["write", "denyoom"], keys: "OW update", execute };
 }
 
 function getex(context: CommandContext, args: Args): Reply {
@@ -290,6 +297,10 @@ function digest({ database }: CommandContext, [key]: Args): Reply {
   return value === undefined ? null : digestOf(value);
 }
 
+function counter(name: string, arity: number, execute: Command["execute"]): CommandDefinition {
+  return { name, arity, flags: ["write", "denyoom", "fast"], keys: "RW access update", execute };
+}
+
 /** A member answers it without an execution where it can. */
 export const getCommand: Command = defineCommand("string", {
   name: "get",
@@ -321,20 +332,8 @@ export const stringCommands: readonly Command[] = defineCommands("string", [
       return 1;
     },
   },
-  {
-    name: "setex",
-    arity: 4,
-    flags: ["write", "denyoom"],
-    keys: "OW update",
-    execute: setWithTime("EX", "setex"),
-  },
-  {
-    name: "psetex",
-    arity: 4,
-    flags: ["write", "denyoom"],
-    keys: "OW update",
-    execute: setWithTime("PX", "psetex"),
-  },
+  setWithTime("setex", "EX"),
+  setWithTime("psetex", "PX"),
   {
     name: "getset",
     arity: 3,
@@ -394,42 +393,13 @@ export const stringCommands: readonly Command[] = defineCommands("string", [
     keys: [keysAt(1, -1, "OW insert", 2)],
     execute: msetnx,
   },
-  {
-    name: "incr",
-    arity: 2,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW access update",
-    execute: (context, [key]) => add(context, key as Uint8Array, 1n),
-  },
-  {
-    name: "decr",
-    arity: 2,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW access update",
-    execute: (context, [key]) => add(context, key as Uint8Array, -1n),
-  },
-  {
-    name: "incrby",
-    arity: 3,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW access update",
-    execute: (context, [key, delta]) =>
-      add(context, key as Uint8Array, parseInteger(delta as Uint8Array)),
-  },
-  {
-    name: "decrby",
-    arity: 3,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW access update",
-    execute: decrby,
-  },
-  {
-    name: "incrbyfloat",
-    arity: 3,
-    flags: ["write", "denyoom", "fast"],
-    keys: "RW access update",
-    execute: incrbyfloat,
-  },
+  counter("incr", 2, (context, [key]) => add(context, key as Uint8Array, 1n)),
+  counter("decr", 2, (context, [key]) => add(context, key as Uint8Array, -1n)),
+  counter("incrby", 3, (context, [key, delta]) =>
+    add(context, key as Uint8Array, parseInteger(delta as Uint8Array)),
+  ),
+  counter("decrby", 3, decrby),
+  counter("incrbyfloat", 3, incrbyfloat),
   {
     name: "append",
     arity: 3,
