@@ -15,8 +15,8 @@ export interface ReadyKey {
 /** Undefined for a command that never or seldom adds elements. */
 export function readyKeyOf({ databaseIndex, name, args }: DataCommand): ReadyKey | undefined {
   const command = loggedCommands.get(name) as Command;
-  const { supplies, group } = command;
-  if (supplies === undefined) {
+  const { addedCount, group } = command;
+  if (addedCount === undefined) {
     return undefined;
   }
   const type = group === "list" || group === "stream" ? group : "zset";
@@ -24,7 +24,7 @@ export function readyKeyOf({ databaseIndex, name, args }: DataCommand): ReadyKey
     databaseIndex,
     key: args[command.keyPositions[1] - 1] as Uint8Array,
     type,
-    count: supplies(args),
+    count: addedCount(args),
   };
 }
 

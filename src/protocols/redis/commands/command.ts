@@ -248,7 +248,7 @@ interface Behavior {
    */
   readonly waits?: (args: Args) => Wait | undefined;
   /** About how many elements it adds to its last key, for which blocked clients may wait. */
-  readonly supplies?: (args: Args) => number;
+  readonly addedCount?: (args: Args) => number;
   /**
    * For a blocking pop whose reply no client has received. `popped` follows the key in that reply.
    * For each element, the outermost first: a command that adds it, and its arguments behind the

@@ -16,12 +16,7 @@ const kinds: Record<string, QueueKind> = {
   lists: {
     prepare: [],
     waits: ["BLPOP K T", "BRPOP K L T", "BLMPOP T 2 K L LEFT COUNT 2", "BLMOVE K L LEFT RIGHT T"],
-    supplies: [
-      "RPUSH K E",
-      "RPUSH K E E",
-      "RPUSH K E;LPOP K",
-      "EVAL redis.call('RPUSH','K','E') 0",
-    ],
+    pushes: ["RPUSH K E", "RPUSH K E E", "RPUSH K E;LPOP K", "EVAL redis.call('RPUSH','K','E') 0"],
     rest: "LPOP K 1000",
   },
   "lists with batches": {
@@ -32,7 +27,7 @@ const kinds: Record<string, QueueKind> = {
       "BLMOVEM K L RIGHT LEFT T EXACTLY 2 BULK",
       "BLMOVEM K L LEFT LEFT T EXACTLY 3 BULK",
     ],
-    supplies: ["RPUSH K E", "RPUSH K E E", "RPUSH K E E E;LPOP K", "LMOVEM K L LEFT LEFT"],
+    pushes: ["RPUSH K E", "RPUSH K E E", "RPUSH K E E E;LPOP K", "LMOVEM K L LEFT LEFT"],
     rest: "LPOP K 1000",
   },
   "sorted sets": {
@@ -43,7 +38,7 @@ const kinds: Record<string, QueueKind> = {
       "BZMPOP T 2 K L MIN COUNT 2",
       "BZMOVE K L MAX T COUNT 2",
     ],
-    supplies: ["ZADD K 1 E", "ZADD K 1 E 2 E", "ZPOPMIN K", "RENAMENX K L"],
+    pushes: ["ZADD K 1 E", "ZADD K 1 E 2 E", "ZPOPMIN K", "RENAMENX K L"],
     rest: "ZPOPMIN K 1000",
   },
   streams: {
@@ -53,7 +48,7 @@ const kinds: Record<string, QueueKind> = {
       `${group} COUNT 2 BLOCK T STREAMS K >`,
       `${group} COUNT 1 BLOCK T STREAMS K L > >`,
     ],
-    supplies: ["XADD K * f E", "XADD K * f E;XADD K * f E", "XADD K * f E;XADD L * f E"],
+    pushes: ["XADD K * f E", "XADD K * f E;XADD K * f E", "XADD K * f E;XADD L * f E"],
     rest: `${group} STREAMS K >`,
     staysPending: true,
   },

@@ -20,7 +20,7 @@ import { commandOf } from "../support/redis-cluster.ts";
 export interface QueueKind {
   readonly prepare: readonly string[];
   readonly waits: readonly string[];
-  readonly supplies: readonly string[];
+  readonly pushes: readonly string[];
   /** What nobody has taken. */
   readonly rest: string;
   /** What a failed wait has taken is kept for its consumer. */
@@ -106,7 +106,7 @@ export class BlockingSimulation {
   }
 
   push(member: SimMember): void {
-    const line = this.#draw(this.#kind.supplies);
+    const line = this.#draw(this.#kind.pushes);
     this.#on(member, async ({ data, blocked }) => {
       const batch = line.split(";").map(commandOf);
       const replies = data.commands.run(nobody, batch);

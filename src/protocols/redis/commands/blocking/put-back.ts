@@ -10,7 +10,7 @@ import { sortedSetCommands } from "../sorted-sets/sorted-sets.ts";
 
 const additions = new Map(
   [...listCommands, ...sortedSetCommands]
-    .filter(({ supplies }) => supplies !== undefined)
+    .filter(({ addedCount }) => addedCount !== undefined)
     .map((command) => [command.name, command]),
 );
 

@@ -56,7 +56,7 @@ function push(name: string, isLeft: boolean, needsKey: boolean): CommandDefiniti
     arity: -3,
     flags: ["write", "denyoom", "fast"],
     keys: "RW insert",
-    ...(!needsKey && { supplies: (args: Args) => args.length - 1 }),
+    ...(!needsKey && { addedCount: (args: Args) => args.length - 1 }),
     execute,
   };
 }

@@ -83,10 +83,10 @@ export function moveElement(
 }
 
 /** What all moves between lists have in common. */
-export const listMove: Pick<CommandDefinition, "flags" | "keys" | "supplies"> = {
+export const listMove: Pick<CommandDefinition, "flags" | "keys" | "addedCount"> = {
   flags: ["write", "denyoom"],
   keys: [keyAt(1, "RW access delete"), keyAt(2, "RW insert")],
-  supplies: () => 1,
+  addedCount: () => 1,
 };
 
 export const listMoveCommands: readonly Command[] = defineCommands("list", [

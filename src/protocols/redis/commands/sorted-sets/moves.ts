@@ -145,10 +145,10 @@ function zmovemember(context: CommandContext, args: Args): Reply {
 }
 
 /** What all moves between sorted sets have in common. */
-export const memberMove: Pick<CommandDefinition, "flags" | "keys" | "supplies"> = {
+export const memberMove: Pick<CommandDefinition, "flags" | "keys" | "addedCount"> = {
   flags: ["write", "denyoom"],
   keys: [keyAt(1, "RW access delete"), keyAt(2, "RW update")],
-  supplies: () => 1,
+  addedCount: () => 1,
 };
 
 export const sortedSetMoveCommands: readonly Command[] = defineCommands("sortedset", [

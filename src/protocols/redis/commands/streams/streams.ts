@@ -279,7 +279,7 @@ export const streamCommands: readonly Command[] = defineCommands("stream", [
     arity: -5,
     flags: ["write", "denyoom", "fast"],
     tips: ["nondeterministic_output"],
-    supplies: () => 1,
+    addedCount: () => 1,
     execute: xadd,
   },
   {
