@@ -1,4 +1,4 @@
-// Helpers for commands that read so much that they do it in chunks (docs/decisions/long-reads.md).
+// Helpers for commands that read large collections in chunks (docs/decisions/large-commands.md).
 // They find their key and check their arguments as usual, and defer the rest, which reads a
 // snapshot of the time of their execution.
 

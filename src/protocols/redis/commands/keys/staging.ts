@@ -1,6 +1,6 @@
 // Internal commands that store a result which is too large for one log entry. It is written in
 // parts to a staging key, which no client can see, and that then replaces the target atomically
-// (docs/decisions/large-results.md). The log calls a staging key a draft.
+// (docs/decisions/large-commands.md). The log calls a staging key a draft.
 //
 // DRAFTADD and DRAFTSTORE begin with the same arguments: the target, its database, the version that
 // it had when the result was read, and the name of the staging key.
