@@ -213,12 +213,8 @@ const fixed = {
 function dataDirOf({ dataDir, memory = false }: NodeOptions): string {
   // In plain JavaScript, a "no" must not lead to a store that forgets everything.
   const isDenied = dataDir === undefined && /^(?:false|0|null|)$/.test(String(memory));
-  if (memory === (dataDir !== undefined) || isDenied) {
+  if (memory === (dataDir !== undefined) || isDenied || dataDir === null) {
     throw new ConfigError("startNode needs one of dataDir and memory: true, and not both");
-  }
-  // Programs written for release 0.1 may mean it.
-  if (dataDir === null) {
-    process.emitWarning("with dataDir: null nothing is stored; if that is meant, use memory: true");
   }
   if (dataDir === "") {
     throw new ConfigError("dataDir must not be empty");

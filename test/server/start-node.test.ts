@@ -4,7 +4,7 @@
 import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { silentLogger, StorageError } from "../../src/base/index.ts";
 import { buildConfig, collectSettings, parseArguments } from "../../src/cli/index.ts";
 import { decodeMeta } from "../../src/state/mvcc/recovery/checkpoint.ts";
@@ -269,14 +269,9 @@ describe("options", () => {
     expect(embedded).toEqual(command);
   });
 
-  it("runs in memory with dataDir: null, and warns", () => {
-    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    expect(configOf({ dataDir: null } as never)).toEqual(configOf({ memory: true }));
-    expect(warn.mock.calls).toEqual([[expect.stringContaining("nothing is stored")]]);
-  });
-
   it.each<[NodeOptions, string]>([
     [{}, "needs one of dataDir and memory: true"],
+    [{ dataDir: null } as never, "needs one of dataDir and memory: true"],
     [{ memory: "false" } as never, "needs one of dataDir and memory: true"],
     [{ memory: true, tls: { certFile: "c" } } as never, 'tls has no option "certFile"'],
     [
