@@ -7,12 +7,6 @@
 
 import { sharedWriter as writer } from "./writer.ts";
 
-/** What a ResponseHeader says; ids are encoded once per process by `HeaderEncoder`. */
-export interface HeaderFields {
-  readonly revision: number;
-  readonly raftTerm: number;
-}
-
 /** Encodes `header` (field 1 of every response) for one member. */
 export class HeaderEncoder {
   readonly #ids: Uint8Array;
