@@ -11,6 +11,7 @@ import {
   encodeReply,
   frameHead,
   frameKinds,
+  introductionKind,
 } from "../../src/peer/framing.ts";
 import {
   clusterId,
@@ -244,6 +245,8 @@ describe("nonsense on a link", () => {
     const socket = await rawSocket(url);
     socket.on("error", () => undefined);
     socket.write(hello());
+    await once(socket, "data");
+    socket.write(frameOf(frameKinds.request, Uint8Array.of(0, 0, 0, 0, introductionKind)));
     await once(socket, "data");
     return socket;
   }

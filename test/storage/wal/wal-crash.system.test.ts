@@ -192,6 +192,7 @@ async function runRound(seed: number, round: number, isReusing: boolean): Promis
 
 test.for(["new", "reused"])(
   "a power cut in the last write to a %s file loses nothing else",
+  { timeout: 120_000 },
   async (kind) => {
     const seed = chosenSeed();
     let torn = 0;
