@@ -82,9 +82,25 @@ export class Admission {
    * protocol that must not make a promise for each request calls the parts itself.
    */
   async authenticate(client: Client): Promise<Caller> {
-    this.rates?.check(client, this.clock.monotonicMs());
+    await this.checkRate(client);
     await this.prepare(client);
     return this.callers.of(client);
+  }
+
+  /**
+   * Throws tooManyRequests. A new signed token is verified first, so that it counts for its user.
+   */
+  checkRate(client: Client): Promise<void> | undefined {
+    const { rates, clock } = this;
+    if (rates === undefined) {
+      return undefined;
+    }
+    const verifying = this.callers.verify(client);
+    if (verifying !== undefined) {
+      return verifying.then(() => rates.check(client, clock.monotonicMs()));
+    }
+    rates.check(client, clock.monotonicMs());
+    return undefined;
   }
 
   /**

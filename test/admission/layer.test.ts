@@ -1,10 +1,11 @@
 // The admission layer as a new protocol would use it: with operations and words of its own.
 
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import {
   Admission,
   type AdmissionOptions,
   ConnectedClient,
+  JwtTokens,
   OperationAdmission,
   translateError,
 } from "../../src/admission/index.ts";
@@ -15,6 +16,7 @@ import {
   QuorateError,
   silentLogger,
   StorageError,
+  utf8,
 } from "../../src/base/index.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 import { AuthStore } from "../../src/state/auth/index.ts";
@@ -117,6 +119,20 @@ it("counts a host's requests together, whichever way they come", async () => {
   expect(connect("10.0.0.2:1").takeRequest()).toBe(true);
   clock.advance(1_000);
   expect(client.takeRequest()).toBe(true);
+});
+
+it("counts the first request of a signed token for its user, and not for its host", async () => {
+  const options = { signMethod: "HS256", privateKey: utf8("secret"), publicKey: undefined };
+  const jwt = await JwtTokens.open({ ...options, ttlMs: 60_000 }, () => 0);
+  const handle = new FakeNode();
+  vi.spyOn(handle.auth, "enabled", "get").mockReturnValue(true);
+  const { admission } = makeAdmission({ handle, jwt, requestsPerSecondMax: 1 });
+  const address = "10.0.0.1:1";
+  await admission.authenticate({ address });
+  await expect(admission.authenticate({ address })).rejects.toThrow("too many requests");
+  const token = await jwt.sign("ada", 1_000);
+  expect(await admission.authenticate({ address, token })).toMatchObject({ user: "ada" });
+  await expect(admission.authenticate({ address, token })).rejects.toThrow("too many requests");
 });
 
 it("denies remote clients in protected mode only", () => {

@@ -32,6 +32,13 @@ export class Callers {
     return token === undefined ? undefined : this.#jwt?.verify(token);
   }
 
+  /**
+   * Keeps the result of `verify` for a long-lived stream, until the returned function is called.
+   */
+  retain({ token }: Client): (() => void) | undefined {
+    return token === undefined ? undefined : this.#jwt?.retain(token);
+  }
+
   /** `nobody` while authentication is off. Throws invalidAuthToken or authOldRevision. */
   of(client: Client): Caller {
     const { auth } = this.#handle;

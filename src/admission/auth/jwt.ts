@@ -47,6 +47,7 @@ export class JwtTokens {
   #recent = new Map<string, Verified>();
   #older = new Map<string, Verified>();
   #recentLength = 0;
+  readonly #retained = new Map<string, { readonly verified: Verified; holders: number }>();
   readonly #verifying = new Map<string, Promise<void>>();
 
   /** Rejects unusable options with a message for the operator, which never quotes a key. */
@@ -89,6 +90,21 @@ export class JwtTokens {
     return verified && this.#wallMs() < verified.expiresMs ? verified.caller : undefined;
   }
 
+  /** Keeps a verified token from eviction, until the returned function is called. */
+  retain(token: string): (() => void) | undefined {
+    const verified = this.#cached(token);
+    if (verified === undefined) {
+      return undefined;
+    }
+    const entry = this.#retained.getOrInsert(token, { verified, holders: 0 });
+    entry.holders++;
+    return () => {
+      if (--entry.holders === 0) {
+        this.#retained.delete(token);
+      }
+    };
+  }
+
   async #verify(token: string): Promise<void> {
     const { jwtVerify, errors } = this.#jose;
     try {
@@ -110,7 +126,7 @@ export class JwtTokens {
 
   #cached(token: string): Verified | undefined {
     const recent = this.#recent.get(token);
-    const verified = recent ?? this.#older.get(token);
+    const verified = recent ?? this.#older.get(token) ?? this.#retained.get(token)?.verified;
     if (recent === undefined && verified !== undefined) {
       this.#cache(token, verified);
     }

@@ -170,3 +170,17 @@ describe("keys", () => {
     }
   });
 });
+
+it("keeps a retained token while newer ones displace the others", async () => {
+  const jwt = await tokens("HS256", "secret");
+  const [retained = "", other = ""] = [await jwt.sign("ada", 1), await jwt.sign("bob", 1)];
+  await Promise.all([jwt.verify(retained), jwt.verify(other)]);
+  jwt.retain(retained);
+  jwt.retain(retained)?.();
+  jwt.retain(other)?.();
+  for (let count = 0; count < 1_200; count++) {
+    await callerOf(jwt, await jwt.sign("u".repeat(5_800), 1));
+  }
+  expect(jwt.callerOf(other)).toBeUndefined();
+  expect(jwt.callerOf(retained)).toEqual({ user: "ada", authRevision: 1 });
+});

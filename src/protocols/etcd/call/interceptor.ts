@@ -79,7 +79,7 @@ export class Interceptor {
       started.inc();
       messages.received.inc();
       this.#check(rpc, call, "unary", request);
-      const pending = this.#prepareCaller(rpc, call, request);
+      const pending = this.#admit(rpc, call, request);
       if (pending !== undefined) {
         return pending.then(() => serve(request, call));
       }
@@ -97,6 +97,15 @@ export class Interceptor {
     this.#checkLearner(rpc, request);
     this.#authorize(rpc, call);
     return handle(request, call);
+  }
+
+  /** Throws or rejects beyond the rate limit. Undefined if the caller can be judged at once. */
+  #admit(rpc: Rpc, call: CallContext, request?: Uint8Array): Promise<void> | undefined {
+    const { admission } = this.#api;
+    const counted = admission.rates && admission.checkRate(clientOf(call));
+    return counted === undefined
+      ? this.#prepareCaller(rpc, call, request)
+      : counted.then(() => this.#prepareCaller(rpc, call, request));
   }
 
   /** As `Admission.prepare`. Meanwhile this member may find out that it is a learner. */
@@ -141,6 +150,14 @@ export class Interceptor {
     stream.onOver(stop);
   }
 
+  /** A stream may idle while thousands of newer tokens pass through the cache. */
+  #retainToken(stream: InterceptedStream): void {
+    const release = !stream.cancelled && this.#api.admission.callers.retain(clientOf(stream));
+    if (release) {
+      stream.onOver(release);
+    }
+  }
+
   #guardStream(rpc: Rpc, handle: StreamHandler): StreamHandler {
     const { started, messages } = this.#metrics.countersOf(rpc);
     return (call) => {
@@ -156,6 +173,7 @@ export class Interceptor {
       }
       const fail = (error: unknown): void => stream.end(toRpcError(error, this.#api.logger));
       const go = (): void | Promise<void> => {
+        this.#retainToken(stream);
         try {
           this.#authorize(rpc, call);
           // Watches, also those of recipes, end one by one (access/caller-watches.ts).
@@ -171,13 +189,14 @@ export class Interceptor {
         }
         return handle(stream);
       };
+      let pending: Promise<void> | undefined;
       try {
         this.#check(rpc, call, "stream", undefined);
+        pending = this.#admit(rpc, call);
       } catch (error) {
         fail(error);
         return undefined;
       }
-      const pending = this.#prepareCaller(rpc, call);
       return pending ? pending.then(() => (stream.cancelled ? undefined : go()), fail) : go();
     };
   }
@@ -188,7 +207,6 @@ export class Interceptor {
     type: "unary" | "stream",
     request: Uint8Array | undefined,
   ): void {
-    this.#api.admission.rates?.check(clientOf(call), this.#api.clock.monotonicMs());
     this.#checkLearner(rpc, request);
     const version = call.metadata("client-api-version");
     if (version !== undefined && !isText(version)) {
