@@ -37,7 +37,10 @@ export class Work {
     this.#onWork = onWork;
   }
 
-  /** Memcached's commands and background removal use the same structures, with fewer bounds. */
+  /**
+   * Memcached's commands and background removal use the same structures, with fewer bounds. Redis
+   * reads at level 0 count as those, but the store is empty then.
+   */
   get isOfRedis(): boolean {
     return this.featureLevel > 0;
   }

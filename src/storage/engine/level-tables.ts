@@ -6,7 +6,7 @@
 //   block   contents | type (1: 0 plain, 1 Snappy) | masked CRC-32C of contents and type (4)
 //   handle  offset, size without type and CRC: varints
 //   index   entries: shared, unshared, value size as varints | key suffix | handle of a block;
-//           then restart offsets (4 each) and their count (4). Numbers are reader.unsigned-endian.
+//           then restart offsets (4 each) and their count (4). Numbers are little-endian.
 
 import { open } from "node:fs/promises";
 import { join } from "node:path";
