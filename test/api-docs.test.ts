@@ -1,4 +1,4 @@
-// The reference of the package, as it is made from the docstrings.
+// The API reference generated from the docstrings.
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";

@@ -1,6 +1,6 @@
-// What the client costs: Quorate beside grpc-js with nothing around it (same messages, same
-// codecs), and beside the npm client of etcd. All on one connection to one member, in this process,
-// whose core is the bottleneck. Run with --rows=client.
+// Client overhead: Quorate's client compared with bare grpc-js (same messages and codecs) and with
+// etcd's npm client. All on one connection to one member, in this process, whose core is the
+// bottleneck. Run with --rows=client.
 
 import { performance } from "node:perf_hooks";
 import { Client, credentials } from "@grpc/grpc-js";

@@ -1,4 +1,4 @@
-// The first seconds of a new cluster, when a process still compiles what it runs.
+// Measures the first seconds of a new cluster, during JIT warm-up.
 
 import type { LoadResult } from "../load/closed-loop.ts";
 import { median, type RowFigures, systemNames } from "../harness/measure.ts";

@@ -1,6 +1,5 @@
-// Against what is possible: puts beside the same log writes with no store behind them, the
-// transport's echo beside the rate at which h2load itself gives up, and the load generator beside
-// h2load.
+// Comparison with upper bounds: puts against the same log writes without a store, the transport's
+// echo against h2load's maximum rate, and the load generator against h2load.
 
 import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";

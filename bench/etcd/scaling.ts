@@ -1,4 +1,4 @@
-// How rates go with value size, keys, watchers and members, on Quorate and etcd side by side.
+// How throughput scales with value size, keys, watchers and members, on Quorate and etcd.
 
 import { closedLoop } from "../load/closed-loop.ts";
 import { type Effort, measure, withSystems } from "../harness/measure.ts";

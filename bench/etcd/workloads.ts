@@ -1,4 +1,4 @@
-// What is measured: each workload prepares a store once and then makes requests.
+// The benchmark workloads: each prepares a store once and then sends requests.
 
 import { randomBytes } from "node:crypto";
 import {

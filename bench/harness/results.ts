@@ -1,4 +1,4 @@
-// What a run of the benchmark writes as JSON, and the options that it ran with.
+// The JSON format of a benchmark run's results and options.
 
 import type { BulkFigures } from "../storage/bulk.ts";
 import type { ProtocolFigures } from "../redis/comparison.ts";

@@ -1,5 +1,5 @@
-// What the MVCC store costs by itself: time of one call, memory of one key, bytes written for one
-// put, redo, compaction and hashing of one event. No disk: records are kept in a map.
+// Microbenchmark of the MVCC store: time per call, memory per key, bytes written per put, and redo,
+// compaction and hashing per event. No disk: records are kept in a map.
 //
 //   node bench/micro/mvcc.ts [keys = 100000]
 

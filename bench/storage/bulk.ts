@@ -1,4 +1,5 @@
-// What very many keys or leases at once cost one member, beside etcd. Less is better in all rows.
+// Measures bulk operations on very many keys or leases on one member, compared with etcd. Less is
+// better in all rows.
 
 import {
   DeleteRangeRequest,
@@ -33,7 +34,7 @@ const bulkRows: Readonly<Record<string, (system: System) => Promise<number>>> = 
   "longest pause while a watcher gets 100,000 deletions with previous pairs, ms": longestPauseMs,
   "range with a limit of 1 behind 90,000 deleted keys, µs": rangeBehindDeletedMicroseconds,
   "resident memory of a lease, bytes": async (system) => {
-    // The first ones also fill the log in memory and the heap's room for garbage.
+    // The first ones also fill the log in memory and the heap's space for garbage.
     await grantLeases(system.endpoints);
     const before = system.usage().residentBytes;
     await grantLeases(system.endpoints);

@@ -1,4 +1,4 @@
-// Commands that are under way while users or roles change.
+// Commands in flight while users or roles change.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";

@@ -1,4 +1,4 @@
-// Whatever outlasts a request ends when its client loses the right to it, through whichever member.
+// Long-lived calls end when their client loses permission, through any member.
 
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";

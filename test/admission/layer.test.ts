@@ -1,4 +1,4 @@
-// The admission layer as a new protocol would use it: with operations and words of its own.
+// The admission layer as a new protocol would use it, with its own operations and wording.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import {

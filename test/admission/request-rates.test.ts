@@ -1,4 +1,4 @@
-// What clients of Redis and Memcached are told beyond --max-requests-per-second.
+// The replies of Redis and Memcached to clients that exceed --max-requests-per-second.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";

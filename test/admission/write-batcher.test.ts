@@ -1,4 +1,4 @@
-// Which commands share an entry of the log.
+// Which commands are batched into one log entry.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";

@@ -1,5 +1,4 @@
-// The checker must see what it is there for: a small true history passes, and every way of
-// falsifying it is found.
+// Tests the chaos checker: a small valid history passes, and every falsification of it is detected.
 
 import { expect, test } from "vitest";
 import { utf8 } from "../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// One member as a client sees it: calls that are made once, and streams.
+// A client connection to one member: unary calls without retries, and streams.
 
 import { Client, credentials } from "@grpc/grpc-js";
 import type { ClientDuplexStream } from "@grpc/grpc-js";

@@ -1,5 +1,5 @@
-// The faults by name, each from its beginning to its end: what it does to the cluster, and how
-// long clients may be left without an acknowledged write meanwhile (reliability: fault matrix).
+// The faults by name: each one's effect on the cluster from start to end, and how long clients may
+// go without an acknowledged write meanwhile (reliability: fault matrix).
 
 import type { Rng } from "../../src/base/index.ts";
 import { Violation } from "../sim/violation.ts";

@@ -1,4 +1,4 @@
-// What clients did and were told, in real time: the material of the checks at the end.
+// Records client requests and replies in real time, for the final checks.
 
 import type { CommandKind } from "../../src/state/apply/index.ts";
 import type { RangeRequest } from "../../src/wire/index.ts";

@@ -1,4 +1,4 @@
-// What the command line asks for.
+// Parses the command-line options of the chaos test.
 
 import { parseArgs } from "node:util";
 import { clockFaults } from "./clock-faults.ts";

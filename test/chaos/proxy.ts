@@ -1,6 +1,6 @@
-// A door in front of one member's peer port that knows who calls: every directed link between two
-// members may be held (bytes wait, as in TCP behind a dead switch), slowed, or cut (connections
-// reset and refused).
+// A proxy in front of one member's peer port that identifies the caller: each directed link can be
+// stalled (bytes wait, as in TCP behind a dead switch), slowed, or cut (connections reset and
+// refused).
 
 import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";

@@ -1,5 +1,5 @@
-// A Redis client that does over real connections what those of the simulator do without. It sends
-// nothing twice: what was not answered may or may not have changes.
+// Runs the simulator's Redis client operations over real connections. It sends nothing twice: what
+// was not answered may or may not have changes.
 
 import type { Rng } from "../../src/base/index.ts";
 import type { Plain } from "../protocols/redis/support/command-world.ts";

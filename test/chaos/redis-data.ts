@@ -1,4 +1,4 @@
-// Whether two members hold the same data for Redis clients.
+// Compares the Redis data of two members.
 
 import { Resp3Client, type Value } from "../protocols/redis/support/resp3-client.ts";
 import { demand } from "../sim/violation.ts";

@@ -9,7 +9,7 @@ import { ConnectedClient } from "./redis-client.ts";
 import { compareData } from "./redis-data.ts";
 
 const thinkMs = 30;
-/** Of a hundred turns of a client, those that run scripts, and those on streams. */
+/** The percentages of a client's actions that run scripts and that use streams. */
 const scriptPercent = 25;
 const streamPercent = 10;
 

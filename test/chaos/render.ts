@@ -1,4 +1,4 @@
-// Answers of the API in the text of the model in test/sim/model.ts.
+// Formats API responses like the model in test/sim/model.ts.
 
 import { EventType } from "../../src/wire/index.ts";
 import type {

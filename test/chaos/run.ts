@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { ChaosCluster } from "./cluster.ts";
 import { parseOptions, shortList, shortMinima, usage } from "./options.ts";
 import type { ChaosOptions } from "./options.ts";
-import { Trial } from "./trial.ts";
-import type { Verdict } from "./trial.ts";
+import { Trial } from "./chaos-run.ts";
+import type { Verdict } from "./chaos-run.ts";
 
 const startedMs = performance.now();
 

@@ -1,4 +1,4 @@
-// The preloaded library of shim.c: built when there is a compiler, and commanded through a file.
+// Builds the preloaded library of shim.c if there is a compiler, and controls it through a file.
 
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";

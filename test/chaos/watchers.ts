@@ -1,5 +1,5 @@
-// Watchers of everything from revision 1: each goes on where it was broken off, at another member,
-// and demands that nothing is missing, doubled, split or out of order.
+// Watchers of all keys from revision 1: each resumes on another member when interrupted, and checks
+// that no event is missing, duplicated or out of order, and no revision is split.
 
 import type { WatchResponse } from "../../src/wire/index.ts";
 import { demand } from "../sim/violation.ts";

@@ -1,5 +1,4 @@
-// What a ServerConfig holds, and which settings do not fit together. Texts are etcd's where etcd
-// has one.
+// Building a ServerConfig, and rejecting conflicting settings. Texts are etcd's where etcd has one.
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";

@@ -1,5 +1,5 @@
-// Every flag that etcd documents is taken: it works, or it is warned of. The list is that of etcd's
-// documentation for 3.4 to 3.7, each with a value other than its default.
+// Every flag that etcd documents is accepted: it works or causes a warning. The list is that of
+// etcd's documentation for 3.4 to 3.7, each with a value other than its default.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// What a member without users warns of at its start, and that the flags which it names end that.
+// Startup warnings of a member without users, and the flags that resolve them.
 
 import { expect, it } from "vitest";
 import { buildConfig, collectSettings, parseArguments } from "../../src/cli/index.ts";

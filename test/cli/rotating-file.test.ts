@@ -1,4 +1,4 @@
-// The log file that is put aside: names, limits, compression, and a disk that refuses.
+// Log file rotation: names, limits, compression, and disk errors.
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

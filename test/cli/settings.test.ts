@@ -1,4 +1,4 @@
-// Which source of a setting wins, and what is refused.
+// Precedence among the sources of a setting, and invalid settings.
 
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// What a host does to a server: stray signals, files that vanish, and a log that nobody takes.
+// The server in a hostile environment: stray signals, deleted files, and unread log output.
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// The TCP gateway: connections go to members in turn, past those that are away, and whole.
+// The TCP gateway forwards connections intact, round-robin, and skips unreachable members.
 
 import { spawn, spawnSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";

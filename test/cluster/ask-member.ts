@@ -1,4 +1,4 @@
-// Single questions to a member process.
+// Sends single requests to a member process.
 
 import { Redis } from "ioredis";
 import type { MemberProcess } from "../support/processes.ts";

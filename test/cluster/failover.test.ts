@@ -1,5 +1,5 @@
-// What clients notice when members go: watches that resume, leases that outlive restarts and
-// leaders, leadership that is handed over, a member that is refilled.
+// Failover as clients see it: watches resume, leases survive restarts and leader changes,
+// leadership is transferred, a member is restored from a snapshot.
 
 import { Etcd3 } from "etcd3";
 import { describe, expect, test } from "vitest";

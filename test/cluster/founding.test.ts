@@ -1,4 +1,4 @@
-// What a cluster begins with, and which flags count only then.
+// Cluster bootstrap, and the flags that apply only then.
 
 import { execFile } from "node:child_process";
 import { dirname, join } from "node:path";

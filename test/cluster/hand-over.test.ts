@@ -1,4 +1,4 @@
-// A leader that is told to stop: writes go on, and those that it had taken are answered.
+// Graceful shutdown of a leader: writes continue, and those it accepted get replies.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { KvClient } from "../support/kv-client.ts";

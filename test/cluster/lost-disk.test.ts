@@ -1,5 +1,5 @@
-// A member whose disk was lost comes back under its old flags: it must not vote acknowledged writes
-// away, whoever starts first. It comes in again as a new member.
+// A member that lost its disk restarts with its old flags: its vote must not lose acknowledged
+// writes, in any start order. It comes in again as a new member.
 
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
-// A member that was killed finds in its log the tokens that it had given. None of them is good any
-// more: nothing tells how long it was away, and it may have run out everywhere else.
+// A killed member recovers the tokens it issued from its log. None of them is good any more:
+// nothing tells how long it was away, and it may have run out everywhere else.
 
 import { test } from "vitest";
 import { auth, logIn, setUpUsers } from "../conformance/auth/auth-support.ts";

@@ -1,4 +1,4 @@
-// The load that the kill tests trust sees what they look for.
+// Checks that the write load of the kill tests detects what they look for.
 
 import { expect, test } from "vitest";
 import { DeleteRangeRequest, DeleteRangeResponse } from "../../src/wire/index.ts";

@@ -1,4 +1,4 @@
-// Files that are not what they should be: certificates, keys, lists, configuration and snapshots.
+// Invalid files: certificates, keys, lists, configuration and snapshots.
 // Each ends the start with one line that names the file or its flag, a code that is not zero, and
 // everything as it was.
 

@@ -1,7 +1,7 @@
-// What etcd itself gets wrong, or is slow at, and is right here, each by its name: a put that is
-// refused and yet applied, leases that keys_only replies lose, storms of leases that end at
-// once. (Leases over a change of leaders are in test/state/lease and
-// failover.test.ts, learners that are promoted by themselves in test/state/membership.)
+// Known etcd bugs and slow paths that Quorate does not share: a refused put that is applied, leases
+// missing from keys_only replies, mass lease expiry. (Leases over a change of leaders are in
+// test/state/lease and failover.test.ts, learners that are promoted by themselves in
+// test/state/membership.)
 
 import { status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

@@ -1,8 +1,8 @@
 // Every call that must be refused, is, whoever makes it: every RPC of the table by somebody without
-// a token, with one that has run out, of a user that was deleted, of one with too few rights, and
-// over mutual TLS without a certificate or with another authority's. With etcd's code and text, and
-// without any effect. And of all the passwords, tokens and keys used here nothing is to be found in
-// what the member logged, at its most talkative, or wrote.
+// a token, with one that has run out, of a user that was deleted, of one with too few permissions,
+// and over mutual TLS without a certificate or with another authority's. With etcd's code and text,
+// and without any effect. And of all the passwords, tokens and keys used here nothing is to be
+// found in what the member logged, at its most talkative, or wrote.
 
 import { readdirSync, readFileSync, rmSync, statSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -238,7 +238,7 @@ describe("every call is refused", () => {
   );
 });
 
-describe("a watch while rights change", () => {
+describe("a watch while permissions change", () => {
   function create(key: string): wire.WatchRequest {
     const value = wire.WatchCreateRequest.create({ key: bytes(key) });
     return { requestUnion: { kind: "createRequest", value } };

@@ -1,4 +1,4 @@
-// Servers that must not start: how they end, what they say, and what they leave.
+// Helpers for servers that must fail to start: exit status, output, and leftover files.
 
 import { spawn } from "node:child_process";
 import { readdirSync, statSync } from "node:fs";

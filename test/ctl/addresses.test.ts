@@ -1,5 +1,5 @@
-// What quoratectl does beside gRPC reaches the same place as its calls: metrics, Redis' commands,
-// and the search for why nobody answers.
+// quoratectl's non-gRPC requests use the same address as its calls: metrics, Redis commands, and
+// connection diagnosis.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

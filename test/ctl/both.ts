@@ -1,5 +1,5 @@
-// One command line through Debian's etcdctl and through quoratectl, on the same server: what each
-// printed and how it exited, with what cannot be equal taken out.
+// Runs one command line through Debian's etcdctl and quoratectl on the same server, and returns
+// normalised output and exit status.
 
 import { spawn, spawnSync } from "node:child_process";
 import { runControl } from "../../src/ctl/main.ts";

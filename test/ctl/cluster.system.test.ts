@@ -1,5 +1,5 @@
-// What needs more than one member: leadership, membership, endpoints that do not answer. Both
-// programs do the same to the same three members.
+// quoratectl against several members: leadership, membership, unresponsive endpoints. Both programs
+// do the same to the same three members.
 
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type Client, connect } from "../../src/client/transport/index.ts";

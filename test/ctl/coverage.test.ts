@@ -1,4 +1,4 @@
-// What etcdctl's own help lists is there: every command with a row that compares it, every flag.
+// quoratectl covers etcdctl's help: every command has a comparison row, and every flag exists.
 
 import { spawnSync } from "node:child_process";
 import { describe, expect, it } from "vitest";

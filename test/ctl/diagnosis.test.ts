@@ -1,4 +1,4 @@
-// What quoratectl says of an endpoint that takes the connection and gives no answer to the call.
+// quoratectl's diagnosis of an endpoint that accepts the connection but never replies.
 
 import { once } from "node:events";
 import { createServer as createHttp2Server } from "node:http2";

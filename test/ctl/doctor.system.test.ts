@@ -1,4 +1,4 @@
-// What doctor says of each thing that can be wrong, from facts; and of real clusters.
+// The doctor command's finding for each problem, from given facts and on real clusters.
 
 import { once } from "node:events";
 import { connect, createServer } from "node:net";

@@ -1,4 +1,4 @@
-// Files that quoratectl keeps and somebody has altered: refused with what to do, never a stack.
+// quoratectl rejects altered state files with advice, never with a stack trace.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
-// What is compared, as a table: command lines by the command they belong to. A row is run in every
-// form of -w unless it says otherwise.
+// The table of command lines to compare, grouped by command. A row is run in every form of -w
+// unless it says otherwise.
 
 import type { RunOptions } from "./both.ts";
 

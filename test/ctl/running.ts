@@ -1,5 +1,4 @@
-// A program that was started and goes on until it ends or is told to: etcdctl, or the built
-// quoratectl, with pipes or on a terminal.
+// Controls a long-running etcdctl or built quoratectl process, over pipes or on a terminal.
 
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";

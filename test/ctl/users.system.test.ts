@@ -1,4 +1,4 @@
-// With authentication on, both programs are let in, and refused, in the same words.
+// With authentication on, etcdctl and quoratectl are accepted and refused with the same messages.
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect, keyBytes } from "../../src/client/transport/index.ts";

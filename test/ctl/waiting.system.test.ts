@@ -1,5 +1,5 @@
-// Commands that go on until something happens, run as processes: watch with commands and lines,
-// lock, elect, keep-alive. Both programs go through the same scenes on the same server.
+// Blocking commands, run as processes: watch with commands and lines, lock, elect, keep-alive. Both
+// programs go through the same scenes on the same server.
 
 import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

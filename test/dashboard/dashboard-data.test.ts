@@ -1,4 +1,4 @@
-// What the member gathers for the dashboard's page: levels of the tree of keys, and searches.
+// The data that a member collects for the dashboard: levels of the key tree, and searches.
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Caller, nobody, noMember, toLeaseId, utf8 } from "../../src/base/index.ts";

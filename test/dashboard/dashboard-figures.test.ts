@@ -1,4 +1,4 @@
-// What the dashboard's page makes of the answers, without a browser.
+// How the dashboard's page interprets replies, without a browser.
 
 import { describe, expect, it } from "vitest";
 import { MetricsText, quantile } from "../../src/base/index.ts";
@@ -216,7 +216,7 @@ describe("the cluster", () => {
     ]);
   });
 
-  it("tells of a hung disk, and of Redis data that nothing makes room for", () => {
+  it("tells of a hung disk, and of Redis data that nothing frees space for", () => {
     const problems = (size: number, ...more: string[]): string[] => {
       const sizes = ["quorate_data_quota_bytes 1000", `quorate_data_size_in_use_bytes ${size}`];
       const view = clusterView(status, list, reading(0, ...links, ...sizes, ...more), undefined);

@@ -1,4 +1,4 @@
-// What a member remembers for the dashboard: its figures, and what happened.
+// A member's history of metrics and cluster events for the dashboard.
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { defaultBuckets, noMember, QuorateError } from "../../src/base/index.ts";

@@ -1,5 +1,4 @@
-// What members ask of and answer to one another beside raft messages: leases, hashes, and who the
-// members are.
+// Fuzz targets for peer requests and replies other than Raft messages: leases, hashes, membership.
 
 import * as fc from "fast-check";
 import { DecodeError } from "../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What an operator writes: the configuration file, flags and variables. Whatever is wrong with
+// Fuzz targets for the configuration file, flags and environment variables. Whatever is wrong with
 // them is told by ConfigError, never by a stack.
 
 import * as fc from "fast-check";

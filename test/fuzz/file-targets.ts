@@ -1,5 +1,5 @@
-// What operators and users hand over in files and in words: contexts, checkpoints of a mirror,
-// lines of an import, certificates and revocation lists, backups, the text of a transaction.
+// Fuzz targets for user-supplied files and text: contexts, mirror checkpoints, import lines,
+// certificates and revocation lists, backups, transaction text.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// The small daily dose; `npm run fuzz -- --minutes N` goes on for longer.
+// A short fuzz run; `npm run fuzz -- --minutes N` runs longer.
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";

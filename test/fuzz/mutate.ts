@@ -1,4 +1,4 @@
-// Bytes that were valid once: edits that keep most of the structure, so that they get deep.
+// Mutates valid input, keeping most of its structure so that it reaches deep code paths.
 
 import * as fc from "fast-check";
 

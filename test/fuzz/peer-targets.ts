@@ -1,5 +1,5 @@
-// A member's peer port, and strangers who say anything on it: whatever they say, the member goes
-// on and takes the next link.
+// Fuzz targets for the peer port: after any anonymous input, the member still accepts the next
+// link.
 
 import { connect } from "node:net";
 import * as fc from "fast-check";

@@ -1,4 +1,4 @@
-// What an import from Redis reads: files that Redis saved, and answers of a server.
+// Fuzz targets for the Redis import: files that Redis saved, and server replies.
 
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";

@@ -53,7 +53,7 @@ function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): 
         from = end;
         for (let next = parser.next(); next ?? parser.awaitedLength !== undefined;) {
           found.push(...(next === undefined ? [] : [next]));
-          // Where the bytes come in pieces, so does the room for them.
+          // Where the bytes come in pieces, so does the space for them.
           parser.capacityBytes = next === undefined ? 2 * parser.capacityBytes : capacityBytes;
           next = parser.next();
         }

@@ -1,4 +1,4 @@
-// What strangers send before anybody knows who they are: header blocks and tokens.
+// Fuzz targets for unauthenticated input: header blocks and tokens.
 // Whole HTTP/2 conversations have theirs in test/net/http2.
 
 import { generateKeyPairSync } from "node:crypto";

@@ -1,4 +1,4 @@
-// Bytes that disks and other members give back: records of the state, the log, a state on its way.
+// Fuzz targets for bytes from disks and peers: state records, the log, a snapshot stream.
 
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

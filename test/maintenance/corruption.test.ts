@@ -1,4 +1,4 @@
-// A member whose store has gone its own way is found, named, and stops no more than writes.
+// A member with a diverged store is detected and named, and only writes stop.
 
 import { Redis } from "ioredis";
 import { expect, test } from "vitest";

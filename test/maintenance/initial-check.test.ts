@@ -1,5 +1,5 @@
-// A member compares its store with the others' before it serves (InitialCorruptCheck): one whose
-// store has gone its own way refuses to serve, and says so; the others go on.
+// InitialCorruptCheck: a member compares its store with the others' at startup and, if it has
+// diverged, refuses to serve and says so; the others continue.
 
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, test } from "vitest";

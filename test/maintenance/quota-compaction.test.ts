@@ -1,4 +1,4 @@
-// Which revisions go when the store nears its quota, in a made-up store and time.
+// Which revisions are compacted near the quota, with a fake store and clock.
 
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";
@@ -61,7 +61,7 @@ class World {
   }
 }
 
-test("overwriting for long never reaches the quota, and as much history stays as there is room for", async () => {
+test("overwriting never reaches the quota, and keeps as much history as fits", async () => {
   const world = new World();
   await world.run(100_000, 40);
   expect(world.compactions).toEqual([]);

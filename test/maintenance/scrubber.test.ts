@@ -1,4 +1,4 @@
-// The scrubber comes round to every row, and stops the node at the first that is wrong.
+// The scrubber visits every row, and stops the node at the first corrupt one.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { bytesToHex, CorruptionError, utf8 } from "../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// When a member writes its files anew to give space back, on made-up sizes.
+// When a member rewrites its files to reclaim space, with fake sizes.
 
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";

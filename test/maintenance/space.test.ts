@@ -1,4 +1,4 @@
-// A full store: refused at the quota, and writable again by itself once there is room.
+// A full store: refused at the quota, and writable again by itself once there is space.
 
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";

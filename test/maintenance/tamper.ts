@@ -1,4 +1,4 @@
-// Damage that no checksum shows: a member whose store has gone its own way.
+// Makes a member's store diverge in a way that no checksum detects.
 
 import { openDataDirectory } from "../../src/storage/index.ts";
 

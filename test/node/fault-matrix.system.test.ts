@@ -125,7 +125,7 @@ test("writes are refused while too many are committed and not applied, and then 
   expect(outcomes).toEqual(Array(applyBacklogEntriesMax + 2).fill("put"));
 });
 
-test("forwarded writes that the leader has no room for are taken when they come again", async () => {
+test("forwarded writes beyond the capacity of the leader are taken when resent", async () => {
   const cluster = await VirtualCluster.start(3, { segmentBytes: 8 * 1024 * 1024 });
   const { world } = cluster;
   const large = putOf(1_000_000);

@@ -1,4 +1,4 @@
-// What may happen to one member of a virtual cluster.
+// Faults of one member of a virtual cluster.
 
 import type { SimMember } from "../sim/member.ts";
 import type { VirtualCluster } from "./virtual-cluster.ts";

@@ -1,5 +1,5 @@
-// Members on virtual disks and a virtual network, for tests of one fault at a time: the simulator's
-// world, with a client that counts and without its chance. The same every time it runs.
+// The simulator's cluster (virtual disks and network) without randomness, with a counting client,
+// for tests of one fault at a time. The same every time it runs.
 
 import { utf8 } from "../../src/base/index.ts";
 import { PutRequest } from "../../src/wire/index.ts";

@@ -1,4 +1,4 @@
-// A member whose main thread is busy says so from another thread, over TCP and over TLS.
+// A member whose main thread is busy signals liveness from another thread, over TCP and TLS.
 
 import { setTimeout } from "node:timers/promises";
 import { expect, test } from "vitest";

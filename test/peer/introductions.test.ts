@@ -1,5 +1,5 @@
-// What members say of themselves comes first on each link, and decides whether anything else on it
-// is heard. Members of release 0.1 say nothing, and are refused.
+// The introduction is the first message on each peer link, and decides whether the rest is
+// accepted. Members of release 0.1 say nothing, and are refused.
 
 import { once } from "node:events";
 import { createServer } from "node:net";

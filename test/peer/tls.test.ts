@@ -1,4 +1,4 @@
-// Links between members over TLS: the same frames and states, and who never gets as far.
+// Peer links over TLS: the same frames and snapshots, and rejected handshakes.
 
 import { once } from "node:events";
 import { connect } from "node:tls";

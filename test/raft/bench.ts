@@ -1,5 +1,5 @@
-// What the core costs per entry, by itself: `node test/raft/bench.ts`. Members in one process,
-// no disk and no network; entries proposed in batches, as an event loop under load would.
+// Benchmarks the Raft core alone, per entry: `node test/raft/bench.ts`. Members in one process, no
+// disk and no network; entries proposed in batches, as an event loop under load would.
 
 import { must, SeededRng } from "../../src/base/index.ts";
 import type { LogIndex, MemberId } from "../../src/base/index.ts";

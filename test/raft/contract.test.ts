@@ -1,4 +1,4 @@
-// The caller's side of the contract: what is handed out when, and what misuse runs into.
+// The caller's contract with the Raft core: what is returned when, and the errors on misuse.
 
 import { describe, expect, it } from "vitest";
 import { fromUtf8, SeededRng, utf8 } from "../../src/base/index.ts";

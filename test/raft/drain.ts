@@ -1,4 +1,4 @@
-// Lets one core do all that it has to do, with a disk that takes no time.
+// Runs one Raft core until it is idle, with an instant disk.
 
 import type { Entry } from "../../src/base/index.ts";
 import type { Message, RaftNode, ReadReady } from "../../src/raft/index.ts";

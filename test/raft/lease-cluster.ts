@@ -1,5 +1,5 @@
-// Cores that read by leases. Time passes only as the test says. Messages arrive at once, but for
-// those that the test holds back.
+// A cluster of Raft cores with lease-based reads. Time passes only as the test says. Messages
+// arrive at once, but for those that the test holds back.
 
 import { must, SeededRng, utf8 } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// All that a cluster was ever seen to promise, and the checks that it keeps it (Raft figure 3).
+// Records a cluster's promises and checks Raft's safety properties (figure 3).
 
 import { assert, bytesToHex, fromUtf8, must } from "../../src/base/index.ts";
 import type { ConfState, Entry, MemberId } from "../../src/base/index.ts";

@@ -1,4 +1,5 @@
-// The log and the inflight window against naive twins. fast-check prints the seed of a failure.
+// The log and the inflight window against naive reference models. fast-check prints the seed of a
+// failure.
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";

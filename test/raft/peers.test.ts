@@ -1,4 +1,4 @@
-// What peers may send that they should not: it is counted and ignored, and never throws.
+// Invalid peer messages are counted and ignored, and never throw.
 
 import { describe, expect, it } from "vitest";
 import { emptyBytes, SeededRng, utf8 } from "../../src/base/index.ts";

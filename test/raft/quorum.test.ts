@@ -1,4 +1,5 @@
-// Quorums and configurations against naive twins. fast-check prints the seed of a failure.
+// Quorums and configurations against naive reference models. fast-check prints the seed of a
+// failure.
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// The small world: no order of its events breaks a promise, and one that is broken would be found.
+// Model checking: no order of events violates an invariant, and a violation would be detected.
 
 import { describe, expect, it } from "vitest";
 import { type Scope, searchWorld } from "./search.ts";

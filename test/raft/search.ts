@@ -1,6 +1,6 @@
-// A small world searched through: three members of the real core, and every order in which a few
-// commands, elections, crashes and losses can fall between messages and writes. Breadth first, so
-// that what breaks a promise is found by the fewest steps. The promises are those of ledger.ts.
+// A model checker: explores every interleaving of a few commands, elections, crashes and losses
+// with the messages and writes of three real Raft cores. Breadth first, so that what breaks a
+// promise is found by the fewest steps. The promises are those of ledger.ts.
 //
 // The world begins with a leader whose first command is applied everywhere. A member that has
 // something to do does it at once; writes end when the search says so, and each link keeps its

@@ -1,4 +1,5 @@
-// What the programs in generated/ say of a released type and today's. Types only: nothing runs.
+// Type-level compatibility checks between a released type and the current one, for generated/.
+// Types only: nothing runs.
 
 /** Today's type does all that the released one did. */
 export declare function fits<Released, _Today extends Released>(): void;

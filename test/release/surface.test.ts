@@ -1,4 +1,4 @@
-// What the last release offered, this one offers too: flags, commands, routes, methods, types. The
+// The public API of the last release still exists: flags, commands, routes, methods, types. The
 // lists are in generated/; make-surface.ts says how the next release gets its own.
 
 import { execFile } from "node:child_process";

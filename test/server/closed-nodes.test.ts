@@ -1,4 +1,4 @@
-// A program that starts and closes nodes, as tests do by the hundred, gets their memory back.
+// Closing a node frees its memory, as tests start and close hundreds.
 
 import { once } from "node:events";
 import { connect } from "node:net";

@@ -1,4 +1,4 @@
-// What a member tells clients before it has the state of the others, their users included.
+// A joining member's replies before it has the cluster's state, users included.
 
 import { connect } from "node:net";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Whoever waits for a port to open must not find it open before the server is there.
+// A port does not accept connections before the server is ready.
 
 import { createServer, Server } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";

@@ -1,4 +1,4 @@
-// What clients notice of an orderly stop.
+// Graceful shutdown as clients see it.
 
 import { expect, it } from "vitest";
 import { startNode } from "../../src/server/start-node.ts";

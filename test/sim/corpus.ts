@@ -1,5 +1,6 @@
-// Runs that failed once. Each is a file with all its options, so that it stays the same run when
-// the way options are drawn from a seed changes; every run plays them first.
+// The regression corpus: runs that once failed. Each is a file with all its options, so that it
+// stays the same run when the way options are drawn from a seed changes; every run plays them
+// first.
 
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

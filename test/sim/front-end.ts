@@ -1,5 +1,5 @@
-// A member's front door, without sockets: a path is looked up as the transport does it, and what
-// stands behind it is called through the gate of the API.
+// A member's front end without sockets: routes a path as the transport does, and calls its handler
+// through the API's interceptor.
 
 import { MetricsRegistry, emptyBytes, silentLogger } from "../../src/base/index.ts";
 import type { Clock, Rng } from "../../src/base/index.ts";
@@ -42,7 +42,7 @@ export class Door {
     return this.#router.resolve(path);
   }
 
-  /** An empty request of somebody without token or certificate; undefined when it was served. */
+  /** An empty request without token or certificate; undefined when it was served. */
   async refusalOfNobody(path: string): Promise<unknown> {
     const target = this.resolve(path);
     if (target.kind !== "unary") {

@@ -1,4 +1,4 @@
-// What clients did and were told: the material of the checks at the end.
+// Records client requests and replies, for the final checks.
 
 import type { Caller } from "../../src/base/index.ts";
 import type { CommandKind } from "../../src/node/index.ts";

@@ -1,5 +1,5 @@
-// One member of the simulated cluster over all its restarts: its disk stays, its processes come and
-// go. A run starts by the steps of src/node/files/open-member.ts.
+// One simulated member across restarts: its disk outlives its processes. A run starts by the steps
+// of src/node/files/open-member.ts.
 
 import {
   type ClusterId,

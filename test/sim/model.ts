@@ -1,5 +1,5 @@
-// The API as a client may understand it, in its plainest form: applied command by command in the
-// order of the log it says what every answer must be. Second opinion to mvcc, apply and lease.
+// Reference model of the API: applies commands in log order and predicts every reply. Second
+// opinion to mvcc, apply and lease.
 
 import { emptyBytes, fromUtf8 } from "../../src/base/index.ts";
 import type { CommandKind } from "../../src/state/apply/index.ts";

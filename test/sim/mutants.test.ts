@@ -1,4 +1,4 @@
-// The planted bugs age with the code: each must still find its place.
+// Checks that each planted bug still matches the source.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

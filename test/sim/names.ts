@@ -1,5 +1,5 @@
-// Names that were made in a member's directory. A new name is seen at once; the power may take it,
-// and those made after it, until the directory was synced.
+// Simulates the durability of a member's directory entries. A new name is seen at once; the power
+// may take it, and those made after it, until the directory was synced.
 
 import type { Rng } from "../../src/base/index.ts";
 import type { NamingCalls } from "../../src/storage/durable-files.ts";

@@ -1,5 +1,4 @@
-// Which entry of the log is which client's request: requests carry a number in a field that
-// decoders do not know and skip, behind all others.
+// Maps log entries to client requests, by an id in a trailing field that decoders skip as unknown.
 
 /** Field 1000 as fixed32. */
 const tag = [0xc5, 0x3e] as const;

@@ -1,5 +1,5 @@
-// What one run of a cluster is made from: everything is drawn from the seed, and printed when the
-// run fails, so that a part of it can be fixed or left out when it is played again.
+// The options of a simulation run: drawn from the seed, and printed on failure so that a replay can
+// pin or omit some of them.
 
 import { type Rng, SeededRng } from "../../src/base/index.ts";
 
@@ -66,7 +66,7 @@ export interface SimOptions {
   readonly blockSizeBytesTarget: number;
   readonly groupPagesMax: number;
   readonly redoSizeBytesMax: number;
-  /** Keys that a deletion finds or writes before others have a turn. */
+  /** Keys that a deletion finds or writes before it yields. */
   readonly stepKeysMax: number;
   readonly progressNotifyIntervalMs: number;
   readonly introductionIntervalMs: number;

@@ -1,7 +1,7 @@
-// What each command came to, on every member and each time that it was executed: its answer and the
-// events that it made. The first to execute one writes it down, all others must come to the same;
-// so states that were equal stay equal at every index, and one that was put in place or reopened
-// is held to what its index has led to elsewhere.
+// Records each command's reply and events, on every member and for every execution. The first to
+// execute one writes it down, all others must come to the same; so states that were equal stay
+// equal at every index, and one that was put in place or reopened is held to what its index has led
+// to elsewhere.
 
 import { crc32 } from "node:zlib";
 import { Applier } from "../../src/state/apply/index.ts";

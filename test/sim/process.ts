@@ -11,7 +11,7 @@ export interface ClockFault {
   readonly wallOffsetMs: number;
 }
 
-/** An event inside a process costs some time, so that turns do not all fall on one instant. */
+/** An event inside a process costs some time, so that ticks do not all fall on one instant. */
 const turnMs = 0.01;
 
 export class SimProcess {

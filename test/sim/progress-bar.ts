@@ -1,4 +1,4 @@
-// A progress bar, where somebody looks at a terminal.
+// A progress bar, shown only on a terminal.
 
 const width = 40;
 

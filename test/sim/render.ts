@@ -1,4 +1,4 @@
-// Answers of a node as text, for comparing with those of the model.
+// Formats a node's replies as text, for comparison with the model's.
 
 import type {
   CommandResult,

@@ -1,5 +1,5 @@
-// Whether the same seeds give the same runs: in other processes, with other threads beside
-// the event loop, after other runs, and while another process keeps the machine busy.
+// Checks determinism: a seed gives the same run in other processes, beside other threads, after
+// other runs, and on a busy machine.
 
 import type { SimOptions } from "./options.ts";
 import { playAll } from "./workload/players.ts";

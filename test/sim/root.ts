@@ -1,4 +1,4 @@
-// Where the project begins, whether the simulator runs from its sources or compiled.
+// Finds the project root, whether the simulator runs from source or compiled.
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-// A range as a front door reads it: the pairs, or why the caller does not get them.
+// Reads a range as a front end does, returning the pairs or the error.
 
 import { QuorateError, type Revision } from "../../src/base/index.ts";
 import type { StateReader } from "../../src/node/index.ts";

@@ -1,6 +1,6 @@
-// Makes a failing run smaller while it still fails: fewer kinds of faults, less time, fewer
-// clients, fewer members. The failure may change on the way; any broken promise will do, and so
-// will a run that never ends.
+// Shrinks a failing run while it still fails: fewer kinds of faults, less time, fewer clients,
+// fewer members. The failure may change on the way; any broken promise will do, and so will a run
+// that never ends.
 
 import { phaseOptions } from "./options.ts";
 import type { SimOptions } from "./options.ts";

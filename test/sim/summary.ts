@@ -1,5 +1,4 @@
-// What a batch of many runs adds up to, and whether that was enough to mean something: a harness
-// that quietly does nothing must fail.
+// Sums up a batch of runs and checks its coverage, so that a harness that does nothing fails.
 
 import { Marks } from "./marks.ts";
 import { faultKinds } from "./options.ts";
@@ -137,7 +136,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "error stopped": 150,
 };
 
-/** Registers of a hundred that the second opinion may leave undecided, at most. */
+/** The maximum percentage of registers that the register check may leave undecided. */
 const undecidedPercentMax = 1;
 
 /** Runs of a hundred that may end without a quorum that could go on, at most. */

@@ -1,4 +1,5 @@
-// A promise that was broken. Everything the checks find is one of these.
+// The error that every check reports for a violated invariant. Everything the checks find is one of
+// these.
 
 export class Violation extends Error {
   override name = "Violation";

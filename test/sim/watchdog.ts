@@ -1,5 +1,5 @@
-// Ends a player whose run hangs. Time on the clock cannot tell: beside other work, a process of
-// low priority gets a second of the processor in a minute.
+// Kills a worker process whose run hangs. Time on the clock cannot tell: beside other work, a
+// process of low priority gets a second of the processor in a minute.
 
 import { Worker } from "node:worker_threads";
 

@@ -1,5 +1,5 @@
-// A disk in memory: what was appended is there at the next opening, a severed life writes no more,
-// and a received state takes the place of the old one.
+// The in-memory disk: appends survive reopening, a severed session cannot write, and a snapshot
+// replaces the old state.
 
 import { describe, expect, it } from "vitest";
 import { toClusterId, toMemberId, utf8 } from "../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What a write needs to be durable differs between systems.
+// Durability requirements of different operating systems.
 
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";

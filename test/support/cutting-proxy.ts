@@ -1,5 +1,5 @@
-// A door in front of a client port: it passes bytes on, holds them as a switch does that has died,
-// or cuts all connections and takes no new ones.
+// A TCP proxy in front of a client port: forwards bytes, stalls them like a dead switch, or cuts
+// all connections and refuses new ones.
 
 import { connect, createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";

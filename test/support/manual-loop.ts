@@ -1,4 +1,4 @@
-// An event loop whose time passes, and whose turns end, when a test says so.
+// A fake event loop whose time and ticks the test controls.
 
 export class ManualLoop {
   nowMs = 0;

@@ -1,4 +1,4 @@
-// Programs of others that tests run.
+// Third-party programs that tests run.
 
 import { execFile, execFileSync } from "node:child_process";
 

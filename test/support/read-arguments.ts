@@ -1,4 +1,4 @@
-// What a script was asked for: a mistake in it is one line and exit code 2, without a stack.
+// Parses a script's arguments: a mistake prints one line and exits with code 2, without a stack.
 
 /** What `read` makes of the command line. What it throws ends the process. */
 export function readArguments<T>(read: () => T): T {

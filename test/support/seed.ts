@@ -1,4 +1,4 @@
-// What randomised tests begin with, printed for each that fails (seed-setup.ts).
+// The seed of randomised tests, printed on each failure (seed-setup.ts).
 
 import { randomInt } from "node:crypto";
 

@@ -1,4 +1,4 @@
-// The same text as people and their tools save it.
+// One text in the encodings that editors and tools produce.
 
 /** UTF-16 with the higher byte first. */
 function bigEndian(text: string): Buffer {

@@ -1,5 +1,5 @@
-// Members with certificates, as processes: they find each other over TLS, take no strangers, and
-// serve clients. (etcdctl and curl: test/conformance/tools/tls-tools.test.ts.)
+// Member processes with certificates connect over TLS, reject unknown peers, and serve clients.
+// (etcdctl and curl: test/conformance/tools/tls-tools.test.ts.)
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";

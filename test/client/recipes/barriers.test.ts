@@ -1,4 +1,4 @@
-// Barriers: nobody passes before its time, all pass then, while members are killed and links cut.
+// Barriers release nobody early and then everybody, while members are killed and links cut.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

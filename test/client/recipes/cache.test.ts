@@ -59,7 +59,7 @@ describe("a cache", () => {
     await sleep(1_500);
     await isFresh();
     const { revision } = await store.put("elsewhere", "x");
-    // News of other keys is news as well.
+    // A notification about other keys counts as well.
     await cache.reached(revision, AbortSignal.timeout(20_000));
     await isFresh();
     await Promise.all(cluster.members.map((member) => member.kill()));

@@ -1,4 +1,4 @@
-// The faults that every recipe's promise is proven under, and the history it is checked on.
+// Fault injection and history recording for the tests of the recipes' guarantees.
 //
 // Three real members (quorate/testing) are killed, isolated and divided, one fault at a time, from
 // a seed that is printed when something fails. A fault is always taken back before the next one, so

@@ -1,5 +1,5 @@
-// Queues, topics, rate limits and leaderboards where it is narrow: leases that end in between,
-// large messages, callers that leave or dispose early, crowds on one key.
+// Edge cases of queues, topics, rate limits and leaderboards: expiring leases, large messages,
+// callers that leave or dispose early, and contention on one key.
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { UnavailableError } from "../../../src/client/transport/index.ts";

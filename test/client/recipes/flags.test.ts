@@ -1,5 +1,5 @@
-// Feature flags: the same for everybody, for a steady part of all, and there while the store is
-// away.
+// Feature flags: consistent across clients, stable in partial rollouts, and available during an
+// outage.
 
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
-// A process that takes a lock, says so, and on each line of input says whether it believes to hold
-// it and what became of a write that is tied to it. Run by locks.test.ts, which stops it in
+// A child process that acquires a lock and, for each input line, reports whether it believes it
+// holds the lock and the result of a write guarded by it. Run by locks.test.ts, which stops it in
 // between.
 
 import { createInterface } from "node:readline";

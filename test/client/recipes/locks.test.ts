@@ -1,5 +1,5 @@
-// Locks and elections: one holder at a time while members are killed and links cut, in etcd's line,
-// and a paused holder's write is refused.
+// Locks and elections: one holder at a time while members are killed and links cut, etcd's wait
+// order, and a paused holder's write is refused.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,5 +1,5 @@
-// Whatever is held with a lease tells its holder when it was lost, and does not when the holder
-// gave it up: a program that exits on a loss must not do so on success.
+// Lease-based recipes report a loss, but not a voluntary release, so that a program that exits on a
+// loss does not exit on success.
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 import {

@@ -1,5 +1,5 @@
-// Transactions that take place once: each answer, each request lost or late, at every point, while
-// their conditions come and go; and what is said when the writer's lease is over.
+// Exactly-once transactions: every request or reply is lost or delayed at every point while
+// conditions change; and the error after the writer's lease ends.
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { grpcStatus } from "../../../src/base/index.ts";

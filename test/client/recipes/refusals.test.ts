@@ -1,4 +1,4 @@
-// Recipes where waiting does not help: values that are refused, a store that is closed.
+// Permanent errors in recipes: rejected values and a closed store.
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";

@@ -1,4 +1,4 @@
-// Programs that do much at once through the one connection that a client has to a member.
+// Many concurrent calls over a client's single connection to a member.
 
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { utf8 } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// Codecs and schemas: what is stored, and what a value that does not fit is told.
+// Codecs and schemas: the stored bytes, and the errors for invalid values.
 
 import { describe, expect, it } from "vitest";
 import { z } from "zod";

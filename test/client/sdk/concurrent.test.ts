@@ -1,4 +1,4 @@
-// The client where calls overlap, history ends early, or times are very long.
+// The client with overlapping calls, truncated history, and very long durations.
 
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";

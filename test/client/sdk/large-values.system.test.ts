@@ -1,4 +1,4 @@
-// Readers in pages, where large values follow small ones.
+// Paginated reads where large values follow small ones.
 
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { connect, prefixRange } from "../../../src/client/transport/index.ts";

@@ -1,4 +1,4 @@
-// Leases: kept alive, given back, and known to be lost in time.
+// Leases: keep-alive, revocation, and timely detection of loss.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";

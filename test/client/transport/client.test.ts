@@ -1,4 +1,4 @@
-// Calls: time limits, and what moves on to another endpoint.
+// Call deadlines, and failover to another endpoint.
 
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { fromUtf8, grpcStatus } from "../../../src/base/index.ts";

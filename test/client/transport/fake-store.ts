@@ -1,5 +1,5 @@
-// A server that speaks just enough of the API to try a client on: it answers what a test tells it
-// to, and keeps what it was asked. Listens on a free loopback port.
+// A minimal fake server for client tests: sends scripted replies and records requests. Listens on a
+// free loopback port.
 
 import {
   type sendUnaryData,

@@ -1,4 +1,4 @@
-// What runs for long in a client, while its member is away for longer than a call may take.
+// Long-running client operations during an outage longer than the call timeout.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";

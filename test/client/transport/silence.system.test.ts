@@ -1,4 +1,4 @@
-// Servers that are there and say nothing: what is asked of another, and when a connection is dead.
+// Unresponsive servers: which calls fail over, and when a connection counts as dead.
 
 import { createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// Users whose tokens do not live as long as the client, on Quorate and on etcd.
+// Tokens that expire during a client's lifetime, on Quorate and on etcd.
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
@@ -90,7 +90,7 @@ describe.each(targetNames.filter(isInstalled))("users of %s", (name) => {
     expect(kv?.version).toBe(1);
   });
 
-  it("go on when rights change, which makes old tokens old", async () => {
+  it("go on when permissions change, which makes old tokens old", async () => {
     await root.userGrantRole({ user: "alice", role: "root" });
     await alice.put({ key: keyBytes("b") });
     await root.userRevokeRole({ name: "alice", role: "root" });

@@ -35,7 +35,7 @@ beforeAll(async () => {
   }
 });
 
-/** The calls of a user with rights on mine/, read/ and write/, and of root beside it. */
+/** The calls of a user with permissions on mine/, read/ and write/, and of root beside it. */
 class Calls {
   readonly client: RawClient;
   readonly root: CallOptions;

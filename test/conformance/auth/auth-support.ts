@@ -1,5 +1,5 @@
-// What the cases of authentication share: Auth calls on a raw client, and a cluster with a root, a
-// user with some rights and one with none.
+// Shared fixtures of the authentication tests: Auth calls on a raw client, and a cluster with root,
+// a user with some permissions and one with none.
 
 import { expect } from "vitest";
 import * as wire from "../../../src/wire/index.ts";

@@ -44,7 +44,7 @@ export class AuthGenerator {
     this.#kv = kv;
   }
 
-  /** What turns it on: root, and users with rights to begin with. */
+  /** What turns it on: root, and users with permissions to begin with. */
   prologue(): CallAs[] {
     const range = (permType: number, key: string, end: string): wire.Permission => ({
       permType,

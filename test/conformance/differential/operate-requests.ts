@@ -1,5 +1,4 @@
-// Random requests beside KV: what is asked about leases, locks and elections that nobody else is
-// in, members, alarms.
+// Random requests other than KV: lease queries, uncontended locks and elections, members, alarms.
 
 import type { SeededRng } from "../../../src/base/index.ts";
 import * as wire from "../../../src/wire/index.ts";

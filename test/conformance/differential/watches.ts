@@ -1,4 +1,4 @@
-// The same watches on both servers: what each hears must be the same events in the same order. How
+// Opens the same watches on both servers, which must deliver the same events in the same order. How
 // they are cut into responses is up to a server, and so is how far a watch has come when it is
 // cancelled, or caught behind by a compaction: then one may have heard more than the other, but
 // nothing else. etcd looks the previous value up when it sends an event: a compaction that is

@@ -1,4 +1,4 @@
-// What commands and flags etcdctl has, by its own help.
+// Lists etcdctl's commands and flags from its help output.
 
 import { execFileSync } from "node:child_process";
 

@@ -1,4 +1,4 @@
-// What a case of one RPC is given, and how it says what must be refused.
+// The fixture of a per-RPC test case, and its assertions for expected errors.
 
 import { expectRefused, type RawClient, type unaryMethods } from "../raw-client.ts";
 import type { Target } from "../targets.ts";

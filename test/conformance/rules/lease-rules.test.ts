@@ -1,4 +1,4 @@
-// Leases by their rules: ids, TTLs and their bounds, what hangs on them, renewal, expiry.
+// Lease semantics: ids, TTLs and their bounds, attached keys, renewal, expiry.
 
 import { status } from "@grpc/grpc-js";
 import { beforeEach, describe, expect, test } from "vitest";

@@ -1,5 +1,5 @@
-// What any call may run into, whatever it asks: bytes that are no message, sizes, deadlines,
-// cancellation, metadata, methods that are not there.
+// Errors common to all calls: malformed messages, sizes, deadlines, cancellation, metadata, unknown
+// methods.
 
 import { status } from "@grpc/grpc-js";
 import { beforeEach, describe, expect, test } from "vitest";

@@ -1,5 +1,4 @@
-// make-mirror loses nothing without a word: neither leases, nor the keys of other protocols, nor
-// what a restore has taken back.
+// make-mirror never silently loses leases, keys of other protocols, or changes undone by a restore.
 
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

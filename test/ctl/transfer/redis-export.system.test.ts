@@ -1,4 +1,4 @@
-// quoratectl export --redis: the file is of one moment, or there is none.
+// quoratectl export --redis writes a point-in-time file or none.
 
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// quoratectl import --redis with values that are too much for one command.
+// quoratectl import --redis with values too large for one command.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

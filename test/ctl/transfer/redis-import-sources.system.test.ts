@@ -40,7 +40,7 @@ function startClusterNode(busPort: number | undefined): Promise<RedisServer> {
 }
 
 describe.skipIf(!isRedisInstalled())("import --redis", () => {
-  it("names the rights that it lacks to be sure of a whole copy", async () => {
+  it("names the permissions that it lacks to be sure of a whole copy", async () => {
     await using server = await RedisServer.start();
     await run(server, `${reader} -info ~*`, "SET a 1 EX 1000", "SELECT 15", "SET b 2");
     const url = urlOf(server, "reader:secret@");

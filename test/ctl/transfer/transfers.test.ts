@@ -1,4 +1,4 @@
-// make-mirror, revert and import where they meet limits, interrupts and wrong input.
+// make-mirror, revert and import with limits, interrupts and invalid input.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Kept-alive connections of HTTP/1.1 whose time runs out while the member stands still.
+// HTTP/1.1 keep-alive connections that time out during a process pause.
 
 import { once } from "node:events";
 import { type AddressInfo, connect } from "node:net";

@@ -112,7 +112,7 @@ describe("while much is unread", () => {
     expect(server.seen.ended).toEqual([{ path: "/test.Echo/Unary", status: 0 }]);
   });
 
-  test("first the stream with a queue waits, then all, and each hears of room", () => {
+  test("first the stream with a queue waits, then all, and each is notified of capacity", () => {
     const server = start().send(headers(1, "/test.Echo/Control"), headers(3, "/test.Echo/Control"));
     const { streams } = server.seen;
     const drained = new Set();
@@ -181,12 +181,12 @@ describe("while other clients fill the memory", () => {
     return { server, buffered, ids, statusesAfter };
   }
 
-  test("reads wait, and those that find no room in 15 s are refused", async () => {
+  test("reads wait, and those that find no capacity in 15 s are refused", async () => {
     const { server, buffered, statusesAfter } = await start(5);
     expect([await statusesAfter(14_000), server.connection.sender.queuedBytes]).toEqual([[], 0]);
     buffered.add(-30_000);
     const statuses = statusesAfter(10);
-    // Another client takes the room while they are read again.
+    // Another client takes the capacity while they are read again.
     buffered.add(30_000);
     expect(await statuses).toEqual([0, 0, 0]);
     expect(await statusesAfter(1_000)).toEqual([0, 0, 0, 8, 8]);
@@ -202,7 +202,7 @@ describe("while other clients fill the memory", () => {
     expect(server.seen.ended.at(-1)?.status).toBe(0);
   });
 
-  test("a stream has no room for a large message, and hears when to ask again", async () => {
+  test("a stream has no capacity for a large message, and hears when to ask again", async () => {
     const { server, buffered } = await start(0);
     const stream = server.send(headers(1, "/test.Echo/Control")).seen.streams[0]!;
     const rooms = [stream.hasCapacity?.(), stream.hasCapacity?.(9_000)];

@@ -1,4 +1,4 @@
-// Large requests of all connections take turns, and no client can keep the others from theirs.
+// Large requests of all connections queue for memory, and no client can starve the others.
 
 import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
@@ -145,7 +145,7 @@ test("a request that lacks little gets it at once when others stand still", () =
   expect(increments(server)).toEqual([short.length - streamWindowBytes]);
 });
 
-test("one that stops among busy ones frees only its own room", () => {
+test("one that stops among busy ones frees only its own capacity", () => {
   beginEach(16).slice(1).forEach(finish);
   const waiting = beginEach(40);
   budget.tick(0);

@@ -1,5 +1,5 @@
-// What a connection may take its time for, with a clock of the test's own; and a client that reads
-// none of the answers that no window bounds.
+// Stall timeouts of a connection, with a fake clock; and a client that never reads replies exempt
+// from flow control.
 
 import { BufferedTotal, UnreadWatch } from "../../../src/net/listener/index.ts";
 import { Duplex } from "node:stream";

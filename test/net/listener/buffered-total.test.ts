@@ -1,4 +1,4 @@
-// Making room: who keeps pace is spared, and of the others as few as it takes are closed.
+// Freeing buffer memory closes as few clients as possible, and spares those that keep up.
 
 import { expect, test } from "vitest";
 import { BufferedShare, BufferedTotal, ReadingPace } from "../../../src/net/listener/index.ts";

@@ -1,4 +1,4 @@
-// For which clients the event loop stays awake, and what that may cost.
+// Busy polling: which clients trigger it, and its cost limit.
 
 import type { Socket } from "node:net";
 import { performance } from "node:perf_hooks";

@@ -268,7 +268,9 @@ test("close frees the port, cuts who never spoke, and is idempotent", async () =
   await expect(httpGet(server.portNumber, "/")).rejects.toThrow("ECONNREFUSED");
 });
 
-/** A protocol of lines that begin with `*`, answered with who asked; as a new door would be. */
+/**
+ * A protocol of lines that begin with `*`, answered with who asked; as a new front end would be.
+ */
 class StarDoor implements FrontEnd {
   readonly hasSilentClients = true;
   readonly sockets = new Set<Socket>();
@@ -304,7 +306,7 @@ function answer(socket: Socket, text: string): Promise<string> {
   });
 }
 
-describe("another door", () => {
+describe("another front end", () => {
   test("gets its connections, plain and TLS, beside gRPC and HTTP", async () => {
     const star = new StarDoor();
     const trust = { ca: file("client.crt"), requestCert: true, rejectUnauthorized: true };

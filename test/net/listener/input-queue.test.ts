@@ -1,4 +1,4 @@
-// What clients send beyond a time slice: its order, its bounds, and connections that end meanwhile.
+// Client input queued beyond a time slice: order, bounds, and connections that close meanwhile.
 
 import { once } from "node:events";
 import type { Socket } from "node:net";
@@ -66,7 +66,7 @@ it("delivers nothing while connections are accepted", () => {
   expect(endTurn()).toEqual(["a1"]);
 });
 
-it("delivers what came before an end or a reset, but not to a door that has closed", async () => {
+it("delivers input before an end or a reset, but not to a closed front end", async () => {
   accepts.holdsRequests = true;
   await once(send("a1").end(), "end");
   await once(send("b1").destroy(new Error("reset")), "error");
@@ -86,7 +86,7 @@ it("keeps no more than 256 KiB of a connection, and 32 MiB of all", () => {
   expect(heard).toEqual(["b0", "b1"]);
 });
 
-it("keeps no full read of a connection while its door is behind", () => {
+it("keeps no full read of a connection while its front end is behind", () => {
   accepts.holdsRequests = true;
   queue.isBehind = () => true;
   send("a1");

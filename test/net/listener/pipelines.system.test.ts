@@ -195,7 +195,7 @@ describe("with short limits", () => {
     await expectAnswer(socket, echo[1].repeat(count));
   });
 
-  it("closes one whose pipeline has no room, and leaves some for others meanwhile", async () => {
+  it("closes one whose pipeline is full, and leaves capacity for others meanwhile", async () => {
     const buffered = new BufferedTotal(16 * mebibyte);
     await using world = await FrontEndWorld.open(buffered, limits);
     const socket = open(world.port);

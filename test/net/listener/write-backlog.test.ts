@@ -28,7 +28,7 @@ function makeWorld() {
   return { backlog, clock, woken, write, turn };
 }
 
-it("holds nobody back while there is room", async () => {
+it("holds nobody back while there is capacity", async () => {
   const { writer, end } = makeWorld().write("a", 7);
   expect(writer.isThrottled).toBe(false);
   await end();

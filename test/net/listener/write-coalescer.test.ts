@@ -1,4 +1,4 @@
-// When the answers to clients leave.
+// When coalesced replies are flushed to clients.
 
 import { expect, it } from "vitest";
 import { WriteCoalescer } from "../../../src/net/listener/index.ts";

@@ -1,4 +1,4 @@
-// Entries that are applied in parts: others have their turn between, and a member may stop there.
+// Entries applied in chunks: other work runs in between, and a member may stop there.
 
 import { expect, test } from "vitest";
 import {

@@ -1,5 +1,5 @@
-// A received state is put in place of one that is being read: what was asked of the old records
-// must never become part of the new state. Both states are real, over engines that wait when told.
+// A snapshot replaces a state that is being read: pending loads of old records must never enter the
+// new state. Both states are real, over engines that wait when told.
 
 import { describe, expect, test, vi } from "vitest";
 import {

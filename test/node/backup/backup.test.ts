@@ -1,5 +1,5 @@
-// A backup that nobody wants any more ends where it is, and leaves nothing open. One of large
-// values holds few of them at a time, and one of small values reads no block again and again.
+// A cancelled backup stops at once and leaves nothing open. One of large values holds few of them
+// at a time, and one of small values reads no block again and again.
 
 import { expect, test } from "vitest";
 import {

@@ -1,4 +1,4 @@
-// Who asks for a point of the state, as a backup does, gets it however busy the member is.
+// A requested checkpoint, as for a backup, completes however busy the member is.
 
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";

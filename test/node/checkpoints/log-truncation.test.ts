@@ -1,4 +1,4 @@
-// Where the log is cut: by entries, by bytes, and not under the feet of a member that answers.
+// Log truncation by entries and by bytes, sparing what a responsive member still needs.
 
 import { expect, test } from "vitest";
 import type { LogIndex } from "../../../src/base/index.ts";

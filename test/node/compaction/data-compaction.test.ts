@@ -1,4 +1,4 @@
-// No client asks for the compaction of Redis' and Memcached's keys: the leader does.
+// The leader compacts Redis and Memcached keys on its own, as no client requests it.
 
 import { expect, it } from "vitest";
 import { system } from "../../../src/base/index.ts";

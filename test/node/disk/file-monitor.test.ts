@@ -1,4 +1,4 @@
-// Free disk space: what a member tells of it, and what it keeps for itself.
+// Free disk space: how a member reports it, and how much it reserves.
 
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
@@ -17,7 +17,7 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
-it("warns while there is no room for a copy of the data, and goes on after a failed look", async () => {
+it("warns while a copy of the data would not fit, and goes on after a failed check", async () => {
   const registry = new PrometheusRegistry();
   const warn = vi.fn<Logger["warn"]>();
   const onFatal = vi.fn<() => void>();

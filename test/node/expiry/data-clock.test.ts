@@ -1,4 +1,4 @@
-// What time a member takes it to be for the data store, by what it was told since its start.
+// A member's estimate of the data store's time, from the updates since its start.
 
 import { beforeEach, expect, it } from "vitest";
 import { type MemberId, toMemberId } from "../../../src/base/index.ts";

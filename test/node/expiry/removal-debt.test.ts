@@ -1,4 +1,4 @@
-// When writes pause for removal, and how much of it the leader has under way.
+// When writes pause for removal, and how much removal the leader has in flight.
 
 import { expect, it } from "vitest";
 import type { DataStoreResult } from "../../../src/state/apply/index.ts";

@@ -1,4 +1,4 @@
-// What the log says of a comparison of the members' stores.
+// Log messages of the corruption check across members.
 
 import { expect, test } from "vitest";
 import { CorruptionCheck } from "../../../src/node/integrity/corruption-check.ts";

@@ -1,4 +1,4 @@
-// A lease lasts its time from any renewal, so the time of leases may never outrun the clock.
+// A lease lasts its TTL from any renewal, so lease time must never outrun the clock.
 
 import { expect, it } from "vitest";
 import { SeededRng } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What it may cost to look for the records that waiting entries will miss.
+// The cost limit of prefetching records for pending entries.
 
 import { expect, test } from "vitest";
 import { type Entry, utf8 } from "../../../src/base/index.ts";

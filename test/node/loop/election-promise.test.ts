@@ -1,4 +1,4 @@
-// How long a member elects nobody else, over restarts with other flags.
+// How long a member refuses to vote for others, across restarts with different flags.
 
 import { expect, it } from "vitest";
 import { SeededRng } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What compaction takes of a member's time, by a clock on which each event takes a given time.
+// Compaction's share of a member's time, with a clock on which each event takes a set time.
 
 import { expect, it } from "vitest";
 import type { Clock } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// The order of a member's work: disks and other members get theirs before entries are applied.
+// The Raft driver starts disk writes and sends messages before it applies entries.
 
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";

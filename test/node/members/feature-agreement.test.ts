@@ -1,4 +1,5 @@
-// When a member may use what earlier versions do not know, and what becomes of those who ask.
+// When a member may use features unknown to earlier versions, and what happens to requests for
+// them.
 
 import { expect, test } from "vitest";
 import {

@@ -1,4 +1,4 @@
-// A member without data may come in under an id that the others know to be new, and under no other.
+// A member without data may join only under an id that the others know to be new.
 
 import { once } from "node:events";
 import { createServer } from "node:http";

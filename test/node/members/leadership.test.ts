@@ -1,4 +1,4 @@
-// Handing leadership over before a stop: to whom, how long, and what is said.
+// Leadership transfer before shutdown: the target, the duration, and the messages.
 
 import { expect, test } from "vitest";
 import type { Clock, Logger, MemberId, Timer } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// Whom a member refuses for what it says of itself.
+// Which peers a member rejects because of their introduction.
 
 import { beforeEach, expect, test, vi } from "vitest";
 import {
@@ -183,7 +183,7 @@ test("members that are gone for good are forgotten", async () => {
   expect([...(written?.peers.keys() ?? [])]).toEqual([stranger, newcomer]);
 });
 
-test("there is news when the log has come further, whoever was told of it meanwhile", () => {
+test("notifies when the log has advanced, whoever was told of it meanwhile", () => {
   applied = 7;
   introductions.own();
   expect(introductions.takeProgress()).toBe(true);

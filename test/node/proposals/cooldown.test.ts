@@ -1,4 +1,4 @@
-// Long commands of Redis clients, however many, leave etcd's requests the turns that they need.
+// Long Redis commands, however many, do not starve etcd requests.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { nobody } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// When it is certain enough that a proposal went down with the leader that it was given to.
+// When a proposal can be considered lost with its former leader.
 
 import { expect, test } from "vitest";
 import type { Term } from "../../../src/base/index.ts";

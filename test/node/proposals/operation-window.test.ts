@@ -1,4 +1,4 @@
-// How much of Redis' and Memcached's writes a member has in the log at a time.
+// The limit on a member's Redis and Memcached writes in flight.
 
 import { expect, test } from "vitest";
 import { toLogIndex } from "../../../src/base/index.ts";
@@ -101,7 +101,7 @@ test("an operation larger than the window is proposed", async () => {
   expect(await Promise.all([run(1), run(2)])).toEqual([1, 2]);
 });
 
-test("operations that fail make room, and those that waited too long are not proposed", async () => {
+test("failed operations free their capacity, and timed-out ones are not proposed", async () => {
   const clients = new Clients();
   const fitting = windowBytesMin / operationBytes;
   clients.send(fitting + 2, 1_000);

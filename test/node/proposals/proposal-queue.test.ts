@@ -199,7 +199,7 @@ test("nothing is proposed again that a received state may include", async () => 
   expect(await first).toMatchObject({ code: "timeoutLeaderFailure" });
 });
 
-test("commands that were given up while no member led leave their room to others", () => {
+test("commands that were given up while no member led leave their capacity to others", () => {
   outcome = noLeader;
   for (let i = 0; i < 10_001; i++) {
     void propose();

@@ -1,4 +1,4 @@
-// Long reads: whose turn it is, and that each gives back the revision that it has pinned.
+// Chunked reads: their scheduling, and the release of each pinned revision.
 
 import { expect, it } from "vitest";
 import { fromUtf8, noLease, type Revision, utf8 } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// When a member answers linearizable reads without asking anybody.
+// When a member serves linearizable reads without contacting its peers.
 
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// What becomes of a received state: installed, or let go as soon as the core has no use for it.
+// A received snapshot is installed, or released as soon as the Raft core no longer needs it.
 
 import { expect, test } from "vitest";
 import type { Logger, LogIndex, MemberId, SnapshotMeta, Term } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// Large writes wait for their turn, and replies that had no room are made again.
+// Large writes queue for memory, and replies that exceeded the budget are rebuilt.
 
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { fromUtf8, QuorateError, utf8 } from "../../../src/base/index.ts";
@@ -73,7 +73,7 @@ describe.for([
     expect(propose).toHaveBeenCalledTimes(10);
   });
 
-  test("none is done that was cancelled, or refused after 20 s, and their room is free", async () => {
+  test("none runs if cancelled or refused after 20 s, and their capacity is freed", async () => {
     const { propose, calls, errors, open } = await burst(144);
     calls[20]!.cancel();
     world.clock.advance(19_999);
@@ -86,7 +86,7 @@ describe.for([
     expect([propose.mock.calls.length, errors.length]).toEqual([10, 135]);
   });
 
-  test("those that fail make room too", async () => {
+  test("those that fail free their capacity too", async () => {
     const { propose, errors, open } = await burst(40);
     propose.mockImplementation(() => {
       throw new QuorateError("stopped");
@@ -175,7 +175,8 @@ describe("RangeStream", () => {
   test.for([0, 25])(
     "with limit %i reads each chunk again that had no room, as it was",
     async (limit) => {
-      // Room for an answer to `onDrain`, for the chunk, and after it. Then none for the next chunk.
+      // Capacity for an answer to `onDrain`, for the chunk, and after it. Then none for the next
+      // chunk.
       let roomCount = 0;
       const stream = Object.assign(open(limit), { hasCapacity: () => roomCount-- > 0 });
       await settled();

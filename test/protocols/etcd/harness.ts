@@ -138,7 +138,7 @@ export class FakeCall implements CallContext {
   readonly peer: PeerInfo;
   readonly deadlineMs = undefined;
   cancelled = false;
-  /** What a transport would call that had no room for the reply. */
+  /** What a transport would call that had no capacity for the reply. */
   repeat: (() => ReplyBytes | Promise<ReplyBytes>) | undefined;
   readonly #metadata: Record<string, string>;
   readonly #cancelCallbacks: (() => void)[] = [];

@@ -1,4 +1,4 @@
-// Ranges read in pieces against the same ranges evaluated in one go.
+// Ranges read in chunks, compared with the same ranges read at once.
 
 import { describe, expect, it, vi } from "vitest";
 import { RangeBudget, rangeLimits } from "../../../src/protocols/etcd/range/range-budget.ts";

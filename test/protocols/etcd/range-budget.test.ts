@@ -1,4 +1,4 @@
-// What answers under way may hold together, attacked by readers who ask for much at once.
+// The total memory budget of replies in flight, under many large concurrent reads.
 
 import { expect, it } from "vitest";
 import { RangeBudget, type RangeLimits } from "../../../src/protocols/etcd/range/range-budget.ts";

@@ -90,6 +90,6 @@ it("tells a user who may not read the keys only that", async () => {
     await expect(refused).rejects.toMatchObject({ code: "permissionDenied" });
   }
   expect(node.proposed).toEqual([]);
-  // The state here may be older than the user's rights.
+  // The state here may be older than the user's permissions.
   expect(node.reads).toEqual([false, true, false, true]);
 });

@@ -1,4 +1,4 @@
-// Maintenance.Snapshot when clients go and come again: what they no longer want is not made.
+// Maintenance.Snapshot stops work for clients that disconnect and retry.
 
 import { expect, test } from "vitest";
 import { backupsMax } from "../../../src/protocols/etcd/admin/snapshot.ts";

@@ -1,4 +1,4 @@
-// Clients of a member that they can reach, and that cannot reach a majority.
+// Memcached clients of a reachable member that has lost its quorum.
 
 import { expect, it, onTestFinished } from "vitest";
 import { startTestCluster } from "../../../src/testing/index.ts";

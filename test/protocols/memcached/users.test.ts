@@ -1,4 +1,4 @@
-// Quorate's users as those of Memcached clients: both ways to log in, and what roles open to them.
+// Quorate users in Memcached: both login methods, and the permissions of roles.
 
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";

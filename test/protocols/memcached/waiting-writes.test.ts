@@ -1,4 +1,4 @@
-// Writes to a full cache wait for the room that evicted keys leave.
+// Writes to a full cache wait for eviction to free space.
 
 import { expect, test } from "vitest";
 import { must, nobody, utf8 } from "../../../src/base/index.ts";
@@ -12,7 +12,7 @@ function set(key: string, valueBytes: number): MemcachedCommand {
   return MemcachedCommand.create({ action, key: utf8(key), value: new Uint8Array(valueBytes) });
 }
 
-test("a write waits for room though one that came with it can never fit", async () => {
+test("a write waits for space though one that came with it can never fit", async () => {
   const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000_000 });
   const { leader } = redis.cluster;
   const node = must(leader.node);

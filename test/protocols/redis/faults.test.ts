@@ -1,4 +1,4 @@
-// A command whose code is at fault, on a cluster.
+// A bug in a command's implementation, on a cluster.
 
 import { afterEach, expect, it, vi } from "vitest";
 import { nobody, system, utf8 } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What people are shown of the data of Redis clients.
+// How Redis data is displayed for inspection.
 
 import { expect, it } from "vitest";
 import { fromUtf8, nobody, utf8 } from "../../../src/base/index.ts";

@@ -1,5 +1,5 @@
-// Who looks after users and roles: makes them, turns authentication on, and changes everything
-// about them now and then, also what must be refused, and turns authentication off and on again.
+// A simulated administrator: creates users and roles, enables authentication, makes random changes
+// (invalid ones too), and toggles authentication.
 
 import type { Rng } from "../../../src/base/index.ts";
 import { utf8 } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// Whom clients act for, and how they show it: as a front door would find it out from a certificate,
+// Whom clients act for, and how they show it: as a front end would find it out from a certificate,
 // from a simple token that it looks up, or from a signed one that says at which auth revision its
 // password was right.
 
@@ -115,7 +115,7 @@ export class Identity {
     return this.#callers;
   }
 
-  /** Whom the member's front door takes the client for. Throws QuorateError for a bad token. */
+  /** Whom the member's front end takes the client for. Throws QuorateError for a bad token. */
   at(node: QuorateNode, member: string): Caller {
     if (!node.auth.enabled) {
       return nobody;
@@ -163,7 +163,7 @@ export class Identity {
     return { user: known, authRevision: node.auth.revision };
   }
 
-  /** A front door refuses an old one; here it sometimes leaves that to whoever applies. */
+  /** A front end refuses an old one; here it sometimes leaves that to whoever applies. */
   #bySignature(user: string, node: QuorateNode): Caller | undefined {
     const caller = this.#callers.signed.get(user);
     if (caller === undefined) {
@@ -179,7 +179,7 @@ export class Identity {
   }
 }
 
-/** What was asked of the rights of a caller, to be judged on the states it may have met. */
+/** What was asked of the permissions of a caller, to be judged on the states it may have met. */
 export interface Asked {
   readonly fromIndex: number;
   toIndex: number;

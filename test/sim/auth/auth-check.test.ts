@@ -1,4 +1,4 @@
-// The checks of rights check: what a run with users has recorded passes, and lies in it are found.
+// Tests the permission checker: a recorded run with users passes, and falsified ones fail.
 
 import { beforeAll, describe, expect, it } from "vitest";
 import { checkRights, refusalIn } from "./auth-check.ts";
@@ -59,7 +59,7 @@ beforeAll(async () => {
   simulation = await findSimulation();
 }, 120_000);
 
-describe("the check of rights", () => {
+describe("the check of permissions", () => {
   it("accepts what was recorded", () => {
     checkRights(simulation.history, simulation.ledger, new Marks());
   });

@@ -1,7 +1,7 @@
-// Whether clients were told of their rights what was true at some moment while they waited: nobody
-// succeeds who had no right at any of them, nobody is refused who had it at all of them. Writes are
-// judged at their one place in the log, by the ledger; here, that they got there under the name
-// that they were asked for in.
+// Checks permissions against the states during each request: no request succeeds that was permitted
+// in none of them, and none is refused that was permitted in all. Writes are judged at their one
+// place in the log, by the ledger; here, that they got there under the name that they were asked
+// for in.
 
 import { refusals } from "./auth-state.ts";
 import type { AuthState } from "./auth-state.ts";
@@ -35,7 +35,7 @@ function checkCaller(operation: Operation, ledger: Ledger): void {
   }
 }
 
-/** What the answer says of rights; undefined for "granted". */
+/** What the answer says of permissions; undefined for "granted". */
 export function refusalIn({ kind, answer }: Operation): string | undefined {
   const code = answer?.startsWith("error ") === true ? answer.slice("error ".length) : "";
   return kind === "login" ? answer : refusals.has(code) ? code : undefined;

@@ -1,5 +1,5 @@
-// Authentication as the log has made it: applied command by command, it says what every answer to
-// a change must be, which caller is refused, and whose each token is.
+// Reference model of authentication: applies the log and predicts the reply to each change, which
+// callers are refused, and who owns each token.
 
 import { fromUtf8, isSystem } from "../../../src/base/index.ts";
 import type { Caller } from "../../../src/base/index.ts";

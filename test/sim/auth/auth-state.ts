@@ -1,5 +1,5 @@
-// Users, roles and what they may do, in their plainest form and never changed in place: one for
-// each auth revision. Second opinion to src/state/auth.
+// Immutable model of users, roles and permissions, one for each auth revision. Second opinion to
+// src/state/auth.
 
 import { fromUtf8, isSystem } from "../../../src/base/index.ts";
 import type { Caller } from "../../../src/base/index.ts";
@@ -85,7 +85,7 @@ export class AuthState implements AuthParts {
       : "permissionDenied";
   }
 
-  /** Of a request that anybody may make who is somebody. */
+  /** Of a request that any authenticated user may make. */
   login(caller: Caller): Verdict {
     return this.enabled && caller.authRevision === 0 ? "userEmpty" : undefined;
   }

@@ -1,5 +1,4 @@
-// Somebody without a name who tries the front doors of members: methods that only users may call,
-// and paths that are written in other ways than those by which methods are known.
+// An anonymous client that calls methods which require a user, also by non-canonical paths.
 
 import { QuorateError } from "../../../src/base/index.ts";
 import type { Rng } from "../../../src/base/index.ts";

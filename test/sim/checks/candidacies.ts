@@ -1,6 +1,6 @@
-// Who may stand for election: nobody enters a new term by itself unless a quorum said that it would
-// vote for it, or the leader handed over. Else a member that was cut off would disturb the others
-// with its terms when it comes back.
+// Checks pre-vote: a member starts a new term only after a quorum of pre-votes or a leadership
+// transfer. Else a member that was cut off would disturb the others with its terms when it comes
+// back.
 
 import type { ConfState, MemberId } from "../../../src/base/index.ts";
 import type { Message } from "../../../src/raft/index.ts";

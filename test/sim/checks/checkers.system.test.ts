@@ -1,4 +1,4 @@
-// The checks check: what a run has recorded passes, and every small lie in it is found.
+// Tests the checkers: a recorded run passes, and every small falsification of it is detected.
 
 import { beforeAll, describe, expect, it } from "vitest";
 import { SeededRng } from "../../../src/base/index.ts";

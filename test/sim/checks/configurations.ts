@@ -1,4 +1,4 @@
-// Which members had votes, from which index on: the changes of members in the order of the log.
+// Tracks the voters at each log index, from the membership changes in log order.
 
 import type { ConfState, MemberId } from "../../../src/base/index.ts";
 

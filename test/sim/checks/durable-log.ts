@@ -1,5 +1,5 @@
-// What stands in a member's log on disk, for the checks: which entry at which index, the newest
-// snapshot, term and vote. Followed write by write, and read anew from the bytes after a crash.
+// Tracks a member's durable log for the checks: entries by index, latest snapshot, term and vote.
+// Followed write by write, and read anew from the bytes after a crash.
 
 import type { Entry, HardState, LogIndex, SnapshotMeta } from "../../../src/base/index.ts";
 import type { WalBatch, WalRecovered } from "../../../src/storage/index.ts";

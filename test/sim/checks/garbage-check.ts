@@ -1,5 +1,4 @@
-// What compaction leaves on a member's disk: once it says that it is done, no block of history is
-// mostly events that nobody can read any more.
+// Checks that after compaction no history block on disk consists mostly of unreadable events.
 
 import { bytesToHex } from "../../../src/base/index.ts";
 import { decodeMeta } from "../../../src/state/mvcc/recovery/checkpoint.ts";

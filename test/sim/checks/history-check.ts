@@ -1,5 +1,5 @@
-// The main check of what clients were told: every answer must be the model's at the place of the
-// log where the request was executed, and places must agree with real time.
+// The main history check: each reply must match the model at the log position where its request
+// executed, and positions must agree with real time.
 
 import { refusalIn } from "../auth/auth-check.ts";
 import type { History, Operation } from "../history.ts";

@@ -1,5 +1,5 @@
-// All that the cluster was ever seen to promise, and the checks that it keeps it, after every
-// event: Raft's figure 3, durability before speech, and the state at every index against a model.
+// Records the cluster's promises and checks them after every event: Raft's figure 3, durability
+// before sending, and the state at every index against a model.
 //
 // The ledger's spine is the log as it was applied: the first member to apply an index writes it
 // down, everybody else must apply the same. The model applies it too, so the revision, and every

@@ -1,4 +1,4 @@
-// Nobody can be elected while a leader answers reads without asking.
+// Checks that no member can be elected while a leader serves lease-based reads.
 
 import type { NodeStatus } from "../../../src/node/index.ts";
 import type { SimMember } from "../member.ts";
@@ -12,7 +12,7 @@ export class ReadLeases {
     this.#members = members;
   }
 
-  /** Somebody leads `term`, as far as is known for the first time. */
+  /** A leader of `term` is observed for the first time. */
   elected(term: number): void {
     this.#lastTerm = Math.max(this.#lastTerm, term);
     for (const member of this.#members()) {

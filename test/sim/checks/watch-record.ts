@@ -1,5 +1,5 @@
-// What one watch was told, and the check of it against the history of the model: filtered, ordered,
-// unique, whole revisions, no gaps, true progress, right pairs before, right `created`.
+// Records one watch's responses and checks them against the model's history: filtered, ordered,
+// unique, whole revisions, no gaps, correct progress, previous pairs and `created`.
 
 import type { StoredEvent, WatchEvent, WatchNotice } from "../../../src/node/index.ts";
 import { Event } from "../../../src/wire/index.ts";

@@ -11,7 +11,7 @@ interface SimEvent {
 }
 
 /**
- * Runs what promises and ticks have set off until nothing is left, within the running event. A turn
+ * Runs what promises and ticks have set off until nothing is left, within the running event. A tick
  * of Node's own loop an event does the same and takes longer than most events.
  */
 const drain = (process as unknown as { readonly _tickCallback: () => void })._tickCallback;
@@ -48,7 +48,7 @@ export class Scheduler {
   /** Runs events until simulated time reaches `untilMs` or `stop` says so after an event. */
   run(untilMs: number, stop: () => boolean = () => false): Promise<void> {
     return new Promise((resolve, reject) => {
-      // From a turn of its own: inside a promise's reaction no other would be run.
+      // From a tick of its own: inside a promise's reaction no other would be run.
       setImmediate(() => {
         try {
           this.#run(untilMs, stop);

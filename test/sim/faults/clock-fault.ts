@@ -1,4 +1,4 @@
-// What is wrong with the clocks of a process.
+// Clock faults of a simulated process.
 
 import type { Rng } from "../../../src/base/index.ts";
 import type { SimOptions } from "../options.ts";

@@ -1,5 +1,4 @@
-// What happens to disks: they fail while they are written or read, rot while they are not, get
-// lost, and are set back to an older copy.
+// Disk faults: read and write errors, corruption at rest, loss, and rollback to an older copy.
 
 import type { Rng } from "../../../src/base/index.ts";
 import type { VirtualDisk } from "../devices/disk.ts";

@@ -1,4 +1,4 @@
-// Faults of the network: which links, and what happens to what they carry.
+// Network faults: selects links and disturbs their traffic.
 
 import type { Rng } from "../../../src/base/index.ts";
 import type { SimMember } from "../member.ts";

@@ -1,5 +1,5 @@
-// Who does harm: at random times one of the faults that the seed has chosen. What it breaks it
-// mends again after a while, until the second phase.
+// The fault injector: at random times, injects one of the faults that the seed selected. What it
+// breaks it mends again after a while, until the second phase.
 
 import type { Rng } from "../../../src/base/index.ts";
 import type { EffectPoint } from "../devices/device.ts";
@@ -271,7 +271,7 @@ export class Nemesis {
         this.#crash(member, false);
       }
     };
-    // A deferred turn, so that it happens inside the process.
+    // A deferred tick, so that it happens inside the process.
     process.after(0, () => {
       node.stop().then(gone, gone);
     });

@@ -1,5 +1,5 @@
-// Who runs the cluster: adds, promotes and removes members while everything else goes on, and
-// starts the machine of whoever is on a member list and has none yet.
+// A simulated operator: adds, promotes and removes members during the run, and starts a machine for
+// each listed member that has none.
 
 import { nobody } from "../../../src/base/index.ts";
 import type { MemberId, Rng } from "../../../src/base/index.ts";

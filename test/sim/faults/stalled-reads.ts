@@ -1,5 +1,5 @@
-// A follower's reads hang, so it is still applying old entries when a snapshot comes. Without that
-// it has nearly always finished by then.
+// Stalls a follower's reads, so that it is still applying old entries when a snapshot arrives.
+// Without that it has nearly always finished by then.
 
 import type { Rng } from "../../../src/base/index.ts";
 import type { SimMember } from "../member.ts";

@@ -1,5 +1,5 @@
-// Members that begin with an older version while others want to use what that does not know: nobody
-// may agree to that before the last one was upgraded.
+// Rolling upgrade: some members start on an older version, and none may accept a newer feature
+// until the last is upgraded.
 
 import { release02Level, release03Level } from "../../../src/base/index.ts";
 import type { Rng } from "../../../src/base/index.ts";

@@ -9,7 +9,7 @@ import { sum, transfer } from "./script-texts.ts";
 
 const accounts = ["account0", "account1", "account2", "account3"];
 const longAuditTimes = 100;
-/** Behind it a pipeline lets others have their turn. */
+/** A pipeline yields after it. */
 const slowScript = "EVAL for\tat=1,200000\tdo\tend 0";
 
 /** Its second call meets a limit that Redis does not have. */
@@ -88,7 +88,7 @@ export class Accounts {
   }
 
   async #audit(client: RedisClient): Promise<void> {
-    // Where it is read in steps, transfers then fall between those of two accounts.
+    // Where it is read in chunks, transfers then fall between those of two accounts.
     const times = client.rng.below(4) === 0 ? longAuditTimes : 1;
     const named = accounts.flatMap((account) => Array.from({ length: times }, () => account));
     const { call, done } = client.run(0, `MGET ${named.join(" ")}`);

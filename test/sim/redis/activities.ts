@@ -1,5 +1,4 @@
-// What Redis clients do, one thing after the other, and all that must hold of it: the files here in
-// the proportions in which they are played.
+// The Redis client workloads of this folder, with their weights and checks.
 
 import type { Marks } from "../marks.ts";
 import { Accounts } from "./accounts.ts";
@@ -13,7 +12,7 @@ import { Queues } from "./queues.ts";
 import { Scripting } from "./scripting.ts";
 import { Strings } from "./strings.ts";
 
-/** What clients do, and in how many of a hundred turns. */
+/** The client actions, with their weights in percent. */
 type Part = readonly [number, { play(client: RedisClient): Promise<void> }];
 
 export class Activities {

@@ -1,4 +1,4 @@
-// The checks check: right histories of Redis clients pass, and each kind of lie is found.
+// Tests the Redis checkers: valid histories pass, and each kind of falsification is detected.
 
 import { describe, expect, it } from "vitest";
 import { SeededRng, utf8 } from "../../../src/base/index.ts";

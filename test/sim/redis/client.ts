@@ -1,5 +1,5 @@
-// What a Redis client does for the files here, whatever its connection is. Each call keeps what the
-// client was told.
+// The transport-independent Redis client that these workloads use. Each call keeps what the client
+// was told.
 
 import type { Rng } from "../../../src/base/index.ts";
 import type { Plain } from "../../protocols/redis/support/command-world.ts";

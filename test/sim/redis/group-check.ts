@@ -1,4 +1,4 @@
-// Whether a stream and its consumer group are in the end as the calls of jobs.ts have left them.
+// Checks the final state of a stream and its consumer group against the calls of jobs.ts.
 
 import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Call } from "./client.ts";

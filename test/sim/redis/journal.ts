@@ -1,4 +1,4 @@
-// A long string to which clients append notes. It lies in pieces, of which few are in memory. What
+// A long string to which clients append notes. It is stored in chunks, few of them in memory. What
 // was acknowledged stays where the answer said, and no note is there twice.
 
 import type { Marks } from "../marks.ts";

@@ -1,4 +1,4 @@
-// Which scripts the cluster knows: those that it was given, until all are flushed.
+// Models the cluster's script cache: scripts stay from their load until a flush.
 
 import type { Marks } from "../marks.ts";
 import { demand } from "../violation.ts";

@@ -1,5 +1,5 @@
 // A sorted set to all of whose scores clients add one, by a ZUNIONSTORE into itself: in one entry,
-// or in steps as a large result is. Two further sources cancel each other at every moment, and are
+// or in chunks like a large result. Two further sources cancel each other at every moment, and are
 // rewritten meanwhile. So the scores are always equal, and count the additions.
 
 import type { Plain } from "../../protocols/redis/support/command-world.ts";
@@ -12,7 +12,7 @@ import type { SimulatedClient } from "./simulated-client.ts";
 /** Too many bytes for one record. */
 const members = Array.from({ length: 12 }, (_, at) => `m${at}`.padEnd(200, "."));
 
-/** A second addition follows within this, so that it often falls between the steps of the first. */
+/** A second addition follows within this, so it often falls between the chunks of the first. */
 const racingMsMax = 40;
 
 const addition = ["ZUNIONSTORE", "total", "4", "total", "ones", "plus", "minus"] as const;

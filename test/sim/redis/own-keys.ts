@@ -25,10 +25,10 @@ const unsuited = new RegExp(
   "^(P?TTL|P?EXPIRETIME|OBJECT|XINFO|XPENDING|XCLAIM|XAUTOCLAIM|SPOP|\\w*RAND\\w*|" +
     "KEYS|SCAN|MOVE|SWAPDB|FLUSH\\w*|EVAL\\w*|FCALL\\w*|FUNCTION) |^COPY .* DB |^EXPIRE .* [GL]T",
 );
-/** These deliver fewer entries, where the others go in steps. */
+/** These deliver fewer entries, where the others run in chunks. */
 const shortened = /^XREADGROUP$/;
 
-/** Few random keys have enough elements for their steps, so these get turns of their own. */
+/** Few random keys have enough elements for chunking, so these are scheduled separately. */
 const stepped = /store$|^(copy|linsert|lrem|ltrim|zremrange)/;
 /** By the first letter of a key. */
 const fillers: Readonly<Record<string, Template>> = {
@@ -69,7 +69,7 @@ export class OwnKeys {
   readonly #marks: Marks;
   #model = new CommandWorld();
   #templates: readonly Template[] = [];
-  /** The lines of the next turns. */
+  /** The command lines of the next actions. */
   #planned: Words[][] = [];
   #turnsLeft = 0;
   #generation = 0;

@@ -1,4 +1,5 @@
-// What clients run in Lua. Each text is a script, and the body of a function in a library.
+// The Lua sources that simulated clients run. Each text is a script, and the body of a function in
+// a library.
 
 import { createHash } from "node:crypto";
 

@@ -18,7 +18,7 @@ export interface ScriptedData {
   readonly accounts: Accounts;
 }
 
-/** What clients do, and in how many of a hundred turns. */
+/** The client actions, with their weights in percent. */
 type Part = readonly [number, { playScript(scripts: ScriptClient): Promise<void> }];
 
 export class Scripting {

@@ -1,5 +1,4 @@
-// A Redis client without its connection: it asks a member through `Executor`, and waits for the
-// answer as long as its patience lasts.
+// A Redis client without a connection: calls a member's `Executor` and waits until its timeout.
 
 import {
   QuorateError,
@@ -47,7 +46,7 @@ function commandOf(databaseIndex: number, [name, ...args]: Words): DataCommand {
   return { databaseIndex, name: name.toLowerCase(), args: args.map(utf8) };
 }
 
-/** What clients find at each member; it gathers what they write at the same time. */
+/** What clients find at each member; it batches their concurrent writes. */
 export interface MemberDoor {
   readonly node: QuorateNode;
   readonly data: Executor;
@@ -69,7 +68,7 @@ export class MemberDoors {
     let door = this.#doors.get(process);
     if (door === undefined) {
       const data = createExecutor(node, this.#rng, process.clock, scriptRuntimeWith(scripts));
-      // Then the few keys of these clients are read in steps, too.
+      // Then the few keys of these clients are read in chunks, too.
       data.options.elementsAtOnceMax =
         this.#rng.below(2) === 0 ? 1 : data.options.elementsAtOnceMax;
       data.changes.subscribe(({ popped = [] }, isLate) => {

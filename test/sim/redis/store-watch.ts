@@ -1,5 +1,5 @@
-// The data store of every member: equal at equal places of the log, also where a member got it as a
-// snapshot, and tidy once nothing more happens.
+// Checks that the members' data stores are equal at equal log positions, also after a snapshot, and
+// hold no garbage once idle.
 
 import { crc32 } from "node:zlib";
 import { readSettings } from "../../../src/state/apply/index.ts";

@@ -1,4 +1,4 @@
-// Who hears all messages and key events of one start of a member.
+// Subscribes to all messages and keyspace notifications of one member process.
 //
 // - Between gaps, of which it is told, it hears what all others hear, in their order, and no
 //   message twice. A message that was acknowledged comes before all that are sent later.

@@ -14,7 +14,7 @@ import { MemberDoors, SimulatedClient } from "./simulated-client.ts";
 import { StoreWatch } from "./store-watch.ts";
 
 const clients = 2;
-/** Between two turns, each of which may be some requests. */
+/** Between two actions, each of which may be some requests. */
 const thinkMsMin = 100;
 /** The numbers of those that run scripts. Each run costs every member more than other commands. */
 const scriptClients = [4, 5];

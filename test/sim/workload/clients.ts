@@ -1,5 +1,5 @@
-// Clients: each sends one request at a time to a member, pinned to one or roaming, waits for the
-// answer as long as its patience lasts, thinks, and goes on.
+// Simulated clients, pinned to a member or roaming: each sends one request, waits for the reply or
+// a timeout, pauses, and repeats.
 
 import { QuorateError, nobody, system, toLeaseId, utf8 } from "../../../src/base/index.ts";
 import type { Caller, Rng } from "../../../src/base/index.ts";
@@ -179,7 +179,7 @@ export class Client {
     return false;
   }
 
-  /** As a front door does it: the password is looked at, then a token asked for. */
+  /** As a front end does it: the password is looked at, then a token asked for. */
   #logIn(member: SimMember, { callers }: Identity, user: string, done: () => void): void {
     const hash = text(hashOf(callers.passwordOf(user)));
     const operation = this.#begin(member, "login", undefined);

@@ -1,5 +1,5 @@
-// What clients were promised of leases: alive until the TTL has passed since the last renewal
-// that was acknowledged, counted from when it was asked for; and gone once it was seen gone.
+// Checks lease guarantees: a lease lives for its TTL from when the last acknowledged renewal was
+// requested, and never returns once seen gone.
 
 import { LeaseCheckpoints, LeaseExpiry, LeaseRevokeRequest } from "../../../src/wire/index.ts";
 import type { Applied } from "../checks/ledger.ts";

@@ -1,4 +1,4 @@
-// A process that plays the runs it is told to, one at a time, and tells how each went.
+// A worker process that executes simulation runs one at a time and reports each result.
 
 import { chooseOptions } from "../options.ts";
 import type { SimOptions } from "../options.ts";

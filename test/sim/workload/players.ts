@@ -1,4 +1,4 @@
-// Plays runs in processes of their own, some at once. One that dies or does not come to its end
+// Executes simulation runs in a pool of worker processes. One that dies or does not come to its end
 // is a run that failed, and does not take the others with it.
 
 import { fork } from "node:child_process";

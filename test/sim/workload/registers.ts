@@ -1,5 +1,5 @@
-// Keys that only single puts, gets and deletes touch, so that each is a register for the second
-// opinion. A new key is taken when one has been used often enough.
+// Keys that only single puts, gets and deletes touch, so that each is a register for the
+// linearizability check. A new key is taken when one has been used often enough.
 
 import { utf8 } from "../../../src/base/index.ts";
 import type { Rng } from "../../../src/base/index.ts";

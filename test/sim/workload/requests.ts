@@ -1,4 +1,4 @@
-// Random requests of clients, in the form that the front doors hand them on: valid, encoded.
+// Generates random client requests, valid and encoded, as the front ends pass them on.
 
 import type { Rng } from "../../../src/base/index.ts";
 import { utf8 } from "../../../src/base/index.ts";
@@ -107,7 +107,7 @@ export class Requests {
     return TxnRequest.create({ compare, success: [range(), ...inner], failure: [range()] });
   }
 
-  /** No key is written twice, as the front door would refuse that. */
+  /** No key is written twice, as the front end would refuse that. */
   #operations(leases: readonly bigint[], revision: number, depth: number): RequestOp[] {
     const operations: RequestOp[] = [];
     const written = new Set<string>();

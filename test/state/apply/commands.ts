@@ -138,7 +138,7 @@ export class CommandSource {
 
   /**
    * Each branch, with all below it, puts a key at most once and deletes none of those: what front
-   * doors refuse does not come here either.
+   * ends refuse does not come here either.
    */
   #txn(depth: number, taken = new Set<string>()): TxnRequest {
     const compare = Array.from({ length: this.#rng.below(3) }, () => this.#compare());

@@ -1,5 +1,5 @@
-// The store contract in its plainest form: every version of every key in memory, every question
-// answered by looking at all of them. Slow and obvious: the opinion that others are held against.
+// Reference model of the store: keeps every version of every key in memory and scans them for each
+// query. Slow and obvious: the opinion that others are held against.
 // `cool` makes keys throw MissingRecords until they are loaded, as a store with pages would.
 
 import {

@@ -143,7 +143,7 @@ test("alarms stop it as it says", () => {
   expect(world.apply(command(2)).kind).toBe("operation");
 });
 
-test("the caller needs the rights that it names", () => {
+test("the caller needs the permissions that it names", () => {
   const world = new World();
   const { auth } = world;
   auth.addUser("root", emptyBytes, true);

@@ -1,4 +1,4 @@
-// What a revision bump makes of the leader's clock.
+// How a revision bump derives from the leader's clock.
 
 import { expect, it } from "vitest";
 import {
@@ -56,7 +56,7 @@ it("passes months of writes where the clock is behind", () => {
   }
 });
 
-it("leaves room for writes where the clock is far ahead", () => {
+it("leaves space for writes where the clock is far ahead", () => {
   expect(bumpedFrom(5, Date.parse("2999-01-01"))).toBe(bumpedRevisionMax);
   expect(bumpedFrom(bumpedRevisionMax + 7, nowMs)).toBe(bumpedRevisionMax + 8);
 });

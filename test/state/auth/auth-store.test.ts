@@ -1,4 +1,4 @@
-// Records, tokens and who is nobody; what changes do is told in test/scripts/auth.
+// Auth records, tokens and anonymous callers; test/scripts/auth covers the effects of changes.
 
 import { describe, expect, it } from "vitest";
 import {

@@ -1,4 +1,5 @@
-// Who calls: tokens, certificates, gateways; and tokens that this member has yet to hear of.
+// Caller identification: tokens, certificates, gateways, and tokens this member has not applied
+// yet.
 
 import { describe, expect, it } from "vitest";
 import { Counter, nobody, toLogIndex, utf8 } from "../../../src/base/index.ts";

@@ -1,5 +1,5 @@
-// From a password to a token on a node that is not there: what is compared, how often, and what
-// happens when users change meanwhile.
+// Login on a fake node: which passwords are compared and how often, and concurrent changes of
+// users.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { beforeEach, describe, expect, it } from "vitest";
@@ -236,7 +236,7 @@ describe("many logins at once", () => {
     expect(hasher.compared).toHaveLength(2);
   });
 
-  it("of one name leave room in the line for those of another", async () => {
+  it("of one name leave capacity in the wait queue for those of another", async () => {
     const guesses = Array.from({ length: 200 }, (_, i) => ["user", `guess ${i}`] as const);
     expect((await outcomes([...guesses, ["root", "r"]])).at(-1)).toBe("ok");
     expect(hasher.compared).toHaveLength(6);

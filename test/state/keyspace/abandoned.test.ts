@@ -1,4 +1,4 @@
-// What is cut off a large stream goes in small steps, and is gone at once for everybody.
+// Entries trimmed from a large stream are hidden at once and removed in small chunks.
 
 import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/index.ts";

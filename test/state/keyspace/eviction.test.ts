@@ -1,4 +1,4 @@
-// Which keys make room for others.
+// Which keys are evicted.
 
 import { expect, test } from "vitest";
 import { utf8 } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// The leader sizes a step of removal by the average record. Among millions of small ones it must
+// The leader sizes each removal chunk by the average record. Among millions of small ones it must
 // not take hundreds of huge ones at once: every member would hold them in memory together.
 
 import { expect, it, vi } from "vitest";
@@ -67,7 +67,7 @@ it.each<[string, string | number, string]>([
   expect(steps).toEqual([1, 3]);
 });
 
-/** Wants all room, and takes keys to be tiny. */
+/** Wants all space, and takes keys to be tiny. */
 const search = {
   wantedBytes: 1e9,
   liveBytes: count,

@@ -1,4 +1,4 @@
-// When the leader promotes a learner by itself, on made-up progress.
+// When the leader promotes a learner automatically, with fake progress.
 
 import { expect, test } from "vitest";
 import { toLogIndex, toMemberId, toTerm } from "../../../src/base/index.ts";

@@ -184,7 +184,7 @@ describe("memory", () => {
     expect(cold.store.memoryBytes).toBeLessThan(4_200_000);
   });
 
-  it("has room for what is read, however many pages puts have left dirty", () => {
+  it("has space for what is read, however many pages puts have left dirty", () => {
     // References to all pages take a third of it.
     const cold = new ColdStore({ memoryBudgetBytes: 800_000, pageSizeBytesMax: 4_000 });
     const rng = new SeededRng(13);

@@ -1,4 +1,4 @@
-// Random lives of the store, compared with a naive model at every answer. A failure names its seed:
+// Random runs of the store, compared with a naive model at every reply. A failure names its seed:
 // MVCC_SEED=n runs that one alone.
 
 import { describe, expect, it } from "vitest";

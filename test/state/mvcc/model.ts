@@ -1,4 +1,4 @@
-// The store as anybody would write it: every event in an array, every question a search of it.
+// Naive reference model of the store: an array of all events, searched for each query.
 
 import { bytesToHex, compareBytes, crc32c, utf8, writeU64 } from "../../../src/base/index.ts";
 import type { LeaseId } from "../../../src/base/index.ts";

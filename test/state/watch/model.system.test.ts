@@ -1,4 +1,5 @@
-// Random lives of the hub, checked against a naive model at every notice. A failure names its seed:
+// Random runs of the watch hub, checked against a naive model at every notification. A failure
+// names its seed:
 // WATCH_SEED=n runs that one alone.
 
 import { describe, expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// A random life of a hub and its clients, from one seed.
+// A random run of a watch hub and its clients, from one seed.
 
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
 import type { Revision, Rng } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// A table that the disk does not give ends the process without a word. A later start names it.
+// An unreadable table ends the process without a message. A later start names it.
 
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";

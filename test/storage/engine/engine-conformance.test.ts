@@ -18,7 +18,7 @@ async function newLevelEngine(): Promise<Engine> {
   return createLevelEngine(join(await temporaryDirectory(), "state"));
 }
 
-/** Room in front of a value, so that it is large enough for the value log. */
+/** Padding in front of a value, so that it is large enough for the value log. */
 const padding = new Uint8Array(1024).fill(0x70);
 
 /** An engine that is given every value as a large one that is to stay. */

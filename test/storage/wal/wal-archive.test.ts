@@ -113,7 +113,7 @@ test("a damaged record is an error, not a gap", async () => {
   await expect(archive.readAfter(at(1), at(289))).rejects.toThrow(CorruptionError);
 });
 
-test("nothing is kept on a disk that has less room than what is kept takes", async () => {
+test("nothing is kept on a disk that has less space than what is kept takes", async () => {
   const gibibyte = 1024 ** 3;
   const removed: number[] = [];
   const archive = new WalArchive({

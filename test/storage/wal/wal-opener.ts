@@ -1,4 +1,4 @@
-// Two lives of a process with a log, under the library that makes syncs fail. With `make` it makes
+// Opens a log twice in succession, under the library that makes syncs fail. With `make` it makes
 // the log and appends to it until a sync fails; then it opens the log and tells what it has read.
 
 import { writeFileSync } from "node:fs";

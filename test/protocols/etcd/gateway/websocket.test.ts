@@ -183,7 +183,7 @@ describe("a call with one answer", () => {
   });
 });
 
-describe("the door", () => {
+describe("the front end", () => {
   it("opens for known paths, hosts and pages alone", async () => {
     expect((await open("/v3/nope")).status).toBe(404);
     for (const name of Object.getOwnPropertyNames(Object.prototype)) {

@@ -1,4 +1,4 @@
-// Quorate's users as those of Redis clients: logins, and what roles open to them.
+// Quorate users in Redis: logins, and the permissions of roles.
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type EmbeddedNode, startNode } from "../../../../src/server/start-node.ts";

@@ -1,4 +1,4 @@
-// A command on the connection or the member whose code is at fault.
+// A bug in the handler of a connection or server command.
 
 import { expect, test, vi } from "vitest";
 import type { SessionCommand } from "../../../../src/protocols/redis/admin/command.ts";

@@ -1,4 +1,4 @@
-// What operators and their dashboards ask for must change when the cluster does.
+// The health data that operators and dashboards query follows the cluster's state.
 
 import { once } from "node:events";
 import { connect } from "node:net";

@@ -1,4 +1,4 @@
-// What is taken for nobody during an outage goes back to its key.
+// Elements popped for a departed client during an outage return to their key.
 
 import { expect, it } from "vitest";
 import { nobody } from "../../../../src/base/index.ts";

@@ -216,7 +216,7 @@ describe("the work of commands", () => {
     expect(world.run("BITPOS b 1")).toBe(500_000_000);
   });
 
-  it("leaves room for the longest strings, and for 100,000 small calls", () => {
+  it("leaves capacity for the longest strings, and for 100,000 small calls", () => {
     const world = new CommandWorld();
     const lines = ["SETBIT a 511999999 1", "COPY a b", "BITOP AND c a b"];
     const replies = lines.flatMap((line) => apply(world, { commands: [commandOf(line)] }).replies);

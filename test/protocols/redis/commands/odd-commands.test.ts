@@ -1,5 +1,5 @@
-// Commands on the connection and the member, with random arguments: none may end a member, or fail
-// by a fault in its code.
+// Connection and server commands with random arguments never crash a member or hit an internal
+// error.
 
 import { connect } from "node:net";
 import { expect, test } from "vitest";

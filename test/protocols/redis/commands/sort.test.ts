@@ -68,7 +68,7 @@ it("sorts a large list as a small one, and looks through it once for the first e
   expect(world.run("SORT l LIMIT 0 1")).toMatch(/^ERR One or more scores/);
 });
 
-it("writes only where results are stored, and asks for rights on all that patterns lead to", () => {
+it("writes only where results are stored, and needs permissions on all keys of patterns", () => {
   const everything = rangesOf(commands.get("dbsize") as Command, 0, []);
   const needs = (line: string) => {
     const [name, ...args] = line.split(" ").map((word) => utf8(word));

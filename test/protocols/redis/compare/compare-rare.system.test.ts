@@ -1,4 +1,4 @@
-// Commands and scripts that random ones hardly ever are have the answers of redis-server too.
+// Compares with redis-server the commands and scripts that random generation rarely produces.
 
 import { expect, it } from "vitest";
 import { SeededRng } from "../../../../src/base/index.ts";

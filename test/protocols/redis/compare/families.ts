@@ -1,4 +1,4 @@
-// The commands that are compared, and what stands in their places.
+// The command families that are compared, and the values of their placeholders.
 
 import type { Draw } from "./templates.ts";
 

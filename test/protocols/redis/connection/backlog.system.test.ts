@@ -1,4 +1,4 @@
-// A member that has more to do than it takes on. Clients of Redis do not try again after an error.
+// An overloaded member. Clients of Redis do not try again after an error.
 
 import { expect, test } from "vitest";
 import { applyBacklogEntriesMax, must, nobody, utf8 } from "../../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What is ready for a client at one moment leaves in one write.
+// Replies that are ready at the same time are sent in one write.
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { PipelinedSocket } from "../../../../src/net/listener/index.ts";

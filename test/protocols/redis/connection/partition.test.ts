@@ -1,4 +1,4 @@
-// Clients that only listen notice nothing when their member gets no more changes.
+// Listen-only clients would not notice that their member is partitioned.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What commands of the log have loaded from the disk at a time.
+// How much logged commands load from disk at a time.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";

@@ -1,4 +1,4 @@
-// Every member executes a write up to its refusal, and takes it back. So a command that cannot fit
+// Every member executes a write up to its refusal, then rolls it back. So a command that cannot fit
 // must find that out before it begins, and one that fits must not be taken for such.
 
 import { beforeAll, expect, it, vi } from "vitest";

@@ -63,7 +63,7 @@ function workOf(world: CommandWorld, line: string, isEarlier: boolean): Work {
   return work;
 }
 
-/** How much has been done under a guard: it tells whether there is room for more. */
+/** How much has been done under a guard: it tells whether there is capacity for more. */
 function recordsOf(guard: GuardedTransaction): number {
   let [low, high] = [0, readRecordsMax];
   while (low < high) {

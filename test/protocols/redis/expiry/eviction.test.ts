@@ -1,4 +1,4 @@
-// The data store as a cache: keys make room for others before the limit is reached.
+// The data store as a cache: keys are evicted before the limit is reached.
 
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../../src/base/index.ts";
@@ -53,13 +53,13 @@ test("allkeys-lru: no write fails, and keys that are read survive", async () => 
     await client.send(`MGET ${reading}`);
   }
   expect(Number(await client.send(`EXISTS ${reading}`))).toBeGreaterThan(40);
-  // Each of the writes that are under way together has found room for itself.
+  // Each of the writes that are under way together has found space for itself.
   expect(await usedBytes()).toBeLessThan(quotaBytes * 1.1);
   await expect.poll(usedBytes).toBeLessThanOrEqual(quotaBytes * 0.9);
   // Not more than was needed.
   const countKeys = async (): Promise<number> => Number(await client.send("DBSIZE"));
   expect(await countKeys()).toBeGreaterThan(500);
-  // Room is still made for the last ones.
+  // Space is still freed for the last ones.
   const countAll = async (): Promise<number> =>
     (await countKeys()) + Number(await info("evicted_keys"));
   await expect.poll(countAll).toBe(50 + 2_000);
@@ -91,7 +91,7 @@ test("allkeys-lru: writes that come faster than keys go wait for them", async ()
   const port = Number(new URL(server.clientUrls[0] ?? "").port);
   const clients = await Promise.all(Array.from({ length: 20 }, () => Resp3Client.connect(port)));
   const script = 'return(redis.call("SET",KEYS[1],ARGV[1]))';
-  // Together four times what there is room for.
+  // Together four times what there is space for.
   const replies = await Promise.all(
     clients.flatMap((each, of) =>
       Array.from({ length: 200 }, (_, at) =>

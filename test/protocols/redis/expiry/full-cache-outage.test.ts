@@ -1,4 +1,4 @@
-// Nothing is evicted while the log stands still. That is no sign that nothing may be evicted.
+// Nothing is evicted while the log makes no progress. That is no sign that nothing may be evicted.
 
 import { expect, test } from "vitest";
 import { must, nobody, utf8 } from "../../../../src/base/index.ts";
@@ -35,7 +35,7 @@ function later(member: SimMember, delayMs: number, callback: () => void): void {
   must(member.process).clock.after(delayMs, callback);
 }
 
-test("a write waits for room through a short outage", async () => {
+test("a write waits for space through a short outage", async () => {
   const { redis, follower } = await overfullFollower();
   const replies = await redis.on(follower, (executor) => {
     later(follower, 4_000, () => redis.cluster.setCut(follower, false));

@@ -69,7 +69,7 @@ async function overfull() {
   return { redis, leader, limit, tooLarge: "x".repeat(maxBytes) };
 }
 
-test("a write waits for room though one that came with it can never fit", async () => {
+test("a write waits for space though one that came with it can never fit", async () => {
   const { redis, leader, limit, tooLarge } = await overfull();
   const replies = await redis.on(leader, async (executor) => {
     await limit("allkeys-lru");

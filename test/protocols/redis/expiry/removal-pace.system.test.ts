@@ -1,4 +1,4 @@
-// What has expired or was deleted goes as fast as clients make more of it.
+// Removal of expired and deleted data keeps up with the clients.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { must, nobody, utf8 } from "../../../../src/base/index.ts";

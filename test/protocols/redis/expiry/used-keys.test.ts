@@ -25,7 +25,7 @@ async function clientOf(
   return client;
 }
 
-/** With room for some 900 values. */
+/** With space for some 900 values. */
 async function startCache(): Promise<string> {
   const config = { ...configOf({ memory: true }), dataQuotaBytes: 1_000_000 };
   const server = await startServer(config, silentLogger);
@@ -39,7 +39,7 @@ describe("allkeys-lru", () => {
   const value = "x".repeat(1_000);
   const keys = numbers(50).map((at) => `read${at}`);
 
-  /** How many of `keys` are left after twice as many others were written as there is room for. */
+  /** How many of `keys` are left after twice as many others were written as there is space for. */
   async function survivors(lines: readonly string[]): Promise<number> {
     const client = await clientOf(await startCache());
     const sendAll = (all: readonly string[]) => Promise.all(all.map((line) => client.send(line)));

@@ -1,4 +1,4 @@
-// Long reads leave the member to others between their chunks, and see none of what these do.
+// Long reads yield between chunks, and do not see concurrent writes.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { finish, nobody, utf8 } from "../../../../src/base/index.ts";

@@ -1,5 +1,5 @@
-// Commands that make very much of few bytes. One that took more memory than there is would end all
-// members, and again at each start.
+// Commands whose small input expands to very large data. One that took more memory than there is
+// would end all members, and again at each start.
 
 import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";

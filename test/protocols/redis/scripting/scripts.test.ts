@@ -372,7 +372,7 @@ it("runs a script on every member, also on one that starts again", async () => {
   expect(await redis.run(follower, "GET n", `EVALSHA ${sha1} 1 n a`)).toEqual(["4", [5, 0]]);
 });
 
-it("runs a script as it is after a trial run that missed its text", () => {
+it("runs a script as it is after a dry run that missed its text", () => {
   const { store } = new CommandWorld();
   const execute = (engine: LuaEngine, on: DataTransaction, name: string, text: string) => {
     const commands = [{ databaseIndex: 0, name, args: [utf8(text), utf8("0")] }];

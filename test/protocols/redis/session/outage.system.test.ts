@@ -1,4 +1,4 @@
-// Clients of a member that they can reach, and that cannot reach a majority.
+// Redis clients of a reachable member that has lost its quorum.
 
 import { Cluster, Redis } from "ioredis";
 import { describe, expect, it, onTestFinished, vi } from "vitest";

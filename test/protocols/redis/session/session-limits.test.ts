@@ -1,4 +1,4 @@
-// What a connection makes its member remember is bounded, however many commands it takes.
+// Per-connection state is bounded, however many commands build it.
 
 import { expect, it } from "vitest";
 import { FrontEndWorld, type RawClient, talk } from "../support/front-end-world.ts";

@@ -1,4 +1,4 @@
-// Hash and export of a store that stands still do not read a page for each event.
+// Hashing and exporting an idle store does not read a page per event.
 
 import { expect, it, vi } from "vitest";
 import { emptyBytes, noLease, type Revision, SeededRng, utf8 } from "../../../../src/base/index.ts";

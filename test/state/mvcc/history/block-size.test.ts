@@ -53,7 +53,7 @@ it("gives each its own block where the pairs do not fit the memory", () => {
   expect(readBack(cold, 4_096)).toBeGreaterThanOrEqual(count - 1);
 });
 
-it.each([1, 3, count])("keeps little empty room with a checkpoint after %i puts", (puts) => {
+it.each([1, 3, count])("keeps little empty space with a checkpoint after %i puts", (puts) => {
   const cold = new ColdStore();
   write(cold, 4_096, puts);
   expect(cold.store.memoryBytes).toBeLessThan(1.25 * count * 4_096);

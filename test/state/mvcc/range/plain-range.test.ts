@@ -1,4 +1,4 @@
-// Ranges that are read in pieces, and counts in the past, against the same range read whole.
+// Chunked range reads and historical counts, compared with the same range read at once.
 
 import { describe, expect, it } from "vitest";
 import { noLease, SeededRng, utf8 } from "../../../../src/base/index.ts";

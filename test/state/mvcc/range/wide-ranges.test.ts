@@ -1,4 +1,4 @@
-// Questions about very many keys that need few of them.
+// Queries over very many keys that need only a few of them.
 
 import { expect, it } from "vitest";
 import {

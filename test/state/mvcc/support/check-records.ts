@@ -1,4 +1,4 @@
-// What must hold of the engine's records after any batch, and after compaction is through.
+// Invariants of the engine's records after any batch and after a completed compaction.
 
 import { strict as assert } from "node:assert";
 import { bytesToHex } from "../../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What a random life is made of: keys that share prefixes or do not, ranges, queries, changes.
+// Generators for random runs: keys with and without shared prefixes, ranges, queries, changes.
 
 import { toLeaseId, utf8 } from "../../../../src/base/index.ts";
 import type { LeaseId, Revision, SeededRng } from "../../../../src/base/index.ts";

@@ -16,7 +16,7 @@ export function hexPair(event: ModelEvent): string {
   return hex(encodePair(event, { keyOnly: false }));
 }
 
-// With Node's own assertions: random lives compare millions of things, and the test runner's take
+// With Node's own assertions: random runs compare millions of things, and the test runner's take
 // longer than the store.
 
 export function expectRange(

@@ -1,5 +1,4 @@
-// Questions to a store's latest values, compared with the model: by key, by rank, in both
-// directions.
+// Compares queries of a store's latest values with the model: by key, by rank, in both directions.
 
 import { strict as assert } from "node:assert";
 import { expect } from "vitest";

@@ -1,4 +1,4 @@
-// A reader that pins a revision now and then, and asks about it while the store lives on.
+// A reader that occasionally pins a revision and queries it while the store changes.
 
 import { strict as assert } from "node:assert";
 import { bytesToHex as hex, compareBytes, emptyBytes } from "../../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// What has happened in a random life.
+// Counts the events of a random run.
 
 export interface Tally {
   transactions: number;

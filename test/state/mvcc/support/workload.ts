@@ -1,6 +1,6 @@
-// A random life of one store: transactions (some of which fail), reads, checkpoints that take
-// their time, compaction, eviction, late records, and crashes that lose unsynced batches. Every
-// answer is compared with the model's; everything is drawn from the seed.
+// A random run of one store: transactions (some failing), reads, slow checkpoints, compaction,
+// eviction, late records, and crashes that lose unsynced batches. Every answer is compared with the
+// model's; everything is drawn from the seed.
 
 import { strict as assert } from "node:assert";
 import { expect } from "vitest";

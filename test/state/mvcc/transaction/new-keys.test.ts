@@ -1,5 +1,5 @@
-// Transactions that expect new keys, beside a store where the same is written without a word: all
-// answers, within the transaction and after it, and the events must be the same.
+// Transactions that expect new keys, compared with a store that gets the same writes without the
+// hint: all replies, during and after, and all events must match.
 
 import { expect, it } from "vitest";
 import {

@@ -1,4 +1,4 @@
-// Offsets within a page have 24 bits, which is room for one of the longest keys and not for two.
+// Offsets within a page have 24 bits, which is space for one of the longest keys and not for two.
 
 import { expect, it } from "vitest";
 import { noLease, SeededRng, storedKeyBytesMax } from "../../../../src/base/index.ts";
@@ -27,7 +27,7 @@ it("keeps a key beside one of 9 MB whose entry has grown", () => {
   expect(versionsOf(cold, [long, short])).toEqual([18, 1]);
 });
 
-it("loads few more long keys than a listing has room for", () => {
+it("loads few more long keys than a listing has space for", () => {
   const cold = new ColdStore();
   const keys = Array.from({ length: 50 }, (_, at) => new Uint8Array(20_000).fill(1 + at));
   keys.forEach((key) => put(cold, key));

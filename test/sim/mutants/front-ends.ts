@@ -1,4 +1,4 @@
-// Mutants of what stands around the state: front doors, names of files, the leader's clock.
+// Mutants of what stands around the state: front ends, names of files, the leader's clock.
 
 import type { Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Clients leave turns to others, whatever they ask for and however many they are.
+// Clients are scheduled fairly, whatever their requests and their number.
 
 import { once } from "node:events";
 import { ServerResponse } from "node:http";

@@ -1,5 +1,5 @@
-// Rights on keys hold whatever a front door does: the real state, read for callers with and without
-// them, and no check anywhere but in the handle.
+// Key permissions are enforced whatever a front end does: reads the real state as callers with and
+// without them, and with no check but that of the data access layer.
 
 import { beforeAll, describe, expect, it } from "vitest";
 import {
@@ -118,7 +118,7 @@ it("shows every key to everybody while authentication is off, and only then", ()
   const { store } = readers.of(nobody);
   expect(store.range(queryOf("secret")).count).toBe(1);
   expect(state.auth.enable()).toBeUndefined();
-  // A reader that a door has kept since then is of no use to it.
+  // A reader that a front end has kept since then is of no use to it.
   expect(() => store.range(queryOf("secret"))).toThrow("user name is empty");
 });
 

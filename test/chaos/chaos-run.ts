@@ -1,4 +1,4 @@
-// One cluster under load and faults, from its start to the verdict.
+// One chaos run: starts a cluster, applies load and faults, and checks the result.
 
 import { SeededRng } from "../../src/base/index.ts";
 import { LeaseLeasesRequest, LeaseLeasesResponse, RangeRequest } from "../../src/wire/index.ts";
