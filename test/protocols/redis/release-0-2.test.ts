@@ -1,7 +1,9 @@
 // Commands that answer as Redis 7.4 does from `release03Level` on, and below it as release 0.2 did.
 
 import { expect, it } from "vitest";
-import { release03Level } from "../../../src/base/index.ts";
+import { must, release03Level, utf8 } from "../../../src/base/index.ts";
+import { isWrite } from "../../../src/protocols/redis/commands/command.ts";
+import { loggedCommands } from "../../../src/protocols/redis/commands/index.ts";
 import { Replica } from "./replicas/replica.ts";
 
 const notAnInteger = "-ERR value is not an integer or out of range";
@@ -84,4 +86,10 @@ it("gives scripts the commands of their level", () => {
   const script = [["EVAL", "return redis.pcall('bitcount', 'none', 'a', 'b')", "0"]];
   expect(lastReplyAt(release03Level - 1, script)).toBe(":0");
   expect(lastReplyAt(release03Level, script)).toBe(notAnInteger);
+});
+
+it("needs write permission for an unknown subcommand of XGROUP, as its members do", () => {
+  const xgroup = must(loggedCommands.get("xgroup"));
+  expect(isWrite(xgroup, ["CRAETE", "k", "g", "$"].map(utf8))).toBe(true);
+  expect(isWrite(xgroup, [utf8("HELP")])).toBe(false);
 });

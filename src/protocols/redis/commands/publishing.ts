@@ -56,9 +56,11 @@ export const publishingCommands: readonly Command[] = [
   definePublishing("spublish", true),
 ];
 
+const publishingByName = new Map(publishingCommands.map((command) => [command.name, command]));
+
 /** Undefined for the name of another command. */
 export function publishingCommandOf(name: string): Command | undefined {
-  return publishingCommands.find((command) => command.name === name);
+  return publishingByName.get(name);
 }
 
 export function isPublishing({ channels }: CommandSpec): boolean {

@@ -119,56 +119,58 @@ function deleteConsumer(context: CommandContext, args: Args): Reply {
   return pending;
 }
 
-export const groupCommand: Command = defineContainer(
-  "stream",
-  { name: "xgroup", keys: [keyAt(2, "RO access")] },
-  [
-    {
-      name: "create",
-      arity: -5,
-      flags: ["write", "denyoom"],
-      keys: [keyAt(2, "RW insert")],
-      usage: "<key> <group> <id|$> [MKSTREAM] [ENTRIESREAD <count>]",
-      doc: "Create a consumer group that reads what comes after <id>.",
-      execute: create,
-    },
-    {
-      name: "createconsumer",
-      arity: 5,
-      flags: ["write", "denyoom"],
-      keys: [keyAt(2, "RW insert")],
-      usage: "<key> <group> <consumer>",
-      doc: "Create a consumer.",
-      execute: createConsumer,
-    },
-    {
-      name: "delconsumer",
-      arity: 5,
-      flags: ["write"],
-      keys: [keyAt(2, "RW delete")],
-      usage: "<key> <group> <consumer>",
-      doc: "Remove a consumer with its pending entries.",
-      inChunks: deleteConsumerInChunks,
-      execute: deleteConsumer,
-    },
-    {
-      name: "destroy",
-      arity: 4,
-      flags: ["write"],
-      keys: [keyAt(2, "RW delete")],
-      usage: "<key> <group>",
-      doc: "Remove a consumer group.",
-      inChunks: destroyGroupInChunks,
-      execute: destroy,
-    },
-    {
-      name: "setid",
-      arity: -5,
-      flags: ["write"],
-      keys: [keyAt(2, "RW update")],
-      usage: "<key> <group> <id|$> [ENTRIESREAD <count>]",
-      doc: "Set the last entry that counts as read.",
-      execute: setId,
-    },
-  ],
-);
+const container = defineContainer("stream", { name: "xgroup", keys: [keyAt(2, "RO access")] }, [
+  {
+    name: "create",
+    arity: -5,
+    flags: ["write", "denyoom"],
+    keys: [keyAt(2, "RW insert")],
+    usage: "<key> <group> <id|$> [MKSTREAM] [ENTRIESREAD <count>]",
+    doc: "Create a consumer group that reads what comes after <id>.",
+    execute: create,
+  },
+  {
+    name: "createconsumer",
+    arity: 5,
+    flags: ["write", "denyoom"],
+    keys: [keyAt(2, "RW insert")],
+    usage: "<key> <group> <consumer>",
+    doc: "Create a consumer.",
+    execute: createConsumer,
+  },
+  {
+    name: "delconsumer",
+    arity: 5,
+    flags: ["write"],
+    keys: [keyAt(2, "RW delete")],
+    usage: "<key> <group> <consumer>",
+    doc: "Remove a consumer with its pending entries.",
+    inChunks: deleteConsumerInChunks,
+    execute: deleteConsumer,
+  },
+  {
+    name: "destroy",
+    arity: 4,
+    flags: ["write"],
+    keys: [keyAt(2, "RW delete")],
+    usage: "<key> <group>",
+    doc: "Remove a consumer group.",
+    inChunks: destroyGroupInChunks,
+    execute: destroy,
+  },
+  {
+    name: "setid",
+    arity: -5,
+    flags: ["write"],
+    keys: [keyAt(2, "RW update")],
+    usage: "<key> <group> <id|$> [ENTRIESREAD <count>]",
+    doc: "Set the last entry that counts as read.",
+    execute: setId,
+  },
+]);
+
+export const groupCommand: Command = {
+  ...container,
+  // An unknown subcommand needs write permission too. Every member must decide that alike.
+  writes: ([subcommand]) => optionOf(subcommand) !== "HELP",
+};
