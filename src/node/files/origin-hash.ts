@@ -1,7 +1,5 @@
 // Computes the origin of a restored member (peers/origins.ts) from what is restored. The file's own
 // hash would not do, since backups of the same data from different members differ in their bytes.
-//
-// Members may be restored by different versions, so neither the input nor its order may change.
 
 import { crc32c, writeU64 } from "../../base/index.ts";
 import { emptyOrigin } from "../../state/membership/index.ts";

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { noLease, SeededRng, utf8 } from "../../../src/base/index.ts";
+import { newestFeatureLevel, noLease, SeededRng, utf8 } from "../../../src/base/index.ts";
 import { dataRecords } from "../../../src/state/mvcc/index.ts";
 import { openMember, realClock, restoreSnapshot } from "../../../src/node/index.ts";
 import { makeBackup } from "../../../src/node/backup/backup.ts";
@@ -77,7 +77,7 @@ test("a restored member has all of it", async () => {
     });
     const second = await openMember(diskAt(dataDirectory), "default", founding, rng, options);
     const { data, features } = second.opened.state;
-    expect(features.value).toBe(1);
+    expect(features.value).toBe(newestFeatureLevel);
     const read = <T>(work: () => T): Promise<T> => loading(second.disk.engine, data, work);
     const range = [utf8(" "), Uint8Array.of(0xff)] as const;
     expect(await read(() => data.count(...range))).toBe(keys.length - 1);
