@@ -22,6 +22,19 @@ const scenes = [
   ["a user and mutual TLS", () => EtcdctlScene.secure()],
 ] as const;
 
+/** Each command, alone and with each of its flags. */
+let uses: readonly string[];
+let formats: readonly string[];
+// Reading the help blocks this process for seconds, so no scene may be waiting meanwhile.
+beforeAll(() => {
+  if (etcdctlInstalled) {
+    uses = commandsOf()
+      .filter((command) => !left.includes(command))
+      .flatMap((command) => [command, ...flagsOf(command).map((flag) => `${command} ${flag}`)]);
+    formats = formatsOf();
+  }
+});
+
 describe.runIf(etcdctlInstalled)("etcdctl", () => {
   test("has a case for every command", () => {
     const named = [...Object.keys(cases), beside, apart, ...left];
@@ -56,16 +69,12 @@ describe.runIf(etcdctlInstalled).concurrent.each(scenes)("etcdctl against %s", (
     await using grown = await open();
     await checkDataScale(grown);
     grown.used.forEach((use) => scene.used.add(use));
-    const commands = commandsOf().filter((command) => !left.includes(command));
-    const missing = commands.flatMap((command) =>
-      ["", ...flagsOf(command).map((flag) => ` ${flag}`)].map((end) => command + end),
-    );
     // Where there are certificates the destination of a mirror has some, and only there.
     const elsewhere = scene.secured
       ? ["make-mirror --dest-insecure-transport"]
       : ["cacert", "cert", "key"].map((name) => `make-mirror --dest-${name}`);
-    expect(missing.filter((use) => !scene.used.has(use))).toEqual(elsewhere);
-    expect(formatsOf().filter((format) => !scene.used.has(`-w ${format}`))).toEqual([]);
+    expect(uses.filter((use) => !scene.used.has(use))).toEqual(elsewhere);
+    expect(formats.filter((format) => !scene.used.has(`-w ${format}`))).toEqual([]);
   }, 300_000);
 });
 
