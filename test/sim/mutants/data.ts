@@ -23,8 +23,8 @@ export const dataMutants: readonly Mutant[] = [
     name: "counts-twice",
     bug: "one of some dozen increments counts twice",
     file: "src/protocols/redis/commands/strings/strings.ts",
-    find: "add(context, key as Uint8Array, 1n),",
-    replace: "add(context, key as Uint8Array, context.random() < 0.03 ? 2n : 1n),",
+    find: "add(context, key as Uint8Array, 1n)),",
+    replace: "add(context, key as Uint8Array, context.random() < 0.03 ? 2n : 1n)),",
   },
   {
     name: "transaction-in-parts",
@@ -125,7 +125,7 @@ export const dataMutants: readonly Mutant[] = [
     name: "piece-cut",
     bug: "the last byte of a long string is lost",
     file: "src/state/keyspace/strings/long-string.ts",
-    find: "piece.subarray(0, left)",
-    replace: "piece.subarray(0, left - 1)",
+    find: "chunk.subarray(0, left)",
+    replace: "chunk.subarray(0, left - 1)",
   },
 ];
