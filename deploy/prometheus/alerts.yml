@@ -1,5 +1,6 @@
-# Alerts on a Quorate cluster. `quoratectl doctor` x:
+# Alerts on a Quorate cluster. `quoratectl doctor` tells what to do about most of them, and
 # docs/operations/monitoring.md#alerts links each to its page of the manual.
+groups:
   - name: quorate
     rules:
       # Pods that are found by their annotations share a job with others, and etcd has metrics of the
