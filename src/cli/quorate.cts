@@ -10,6 +10,14 @@ const { setFlagsFromString } = process.getBuiltinModule("node:v8");
 const poolThreads = Math.max(16, Number(process.env["UV_THREADPOOL_SIZE"]) || 0);
 process.env["UV_THREADPOOL_SIZE"] = String(poolThreads);
 
+const { nodeVersionFault } =
+  require("../base/node-version.js") as typeof import("../base/node-version.ts");
+const fault = nodeVersionFault(process.version);
+if (fault !== undefined) {
+  console.error(fault);
+  process.exit(1);
+}
+
 // The young generation keeps the first size of bin/quorate, unless heap-growth.ts lets it grow.
 if (process.execArgv.includes("--min-semi-space-size=4")) {
   setFlagsFromString("--semi-space-growth-factor=1");

@@ -1,17 +1,11 @@
 // Assembles a server from a ServerConfig: disk, node, links, services and client port. No other
 // file knows all of them.
 
+import "./check-node-version.ts";
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Api, createApi } from "../protocols/etcd/index.ts";
-import {
-  ConfigError,
-  nodeVersionFault,
-  QuorateError,
-  requestOverheadBytes,
-  SeededRng,
-  system,
-} from "../base/index.ts";
+import { QuorateError, requestOverheadBytes, SeededRng, system } from "../base/index.ts";
 import { PrometheusRegistry } from "./metrics/prometheus-registry.ts";
 import type { Logger, Rng } from "../base/index.ts";
 import { createGrpcServer } from "../net/http2/index.ts";
@@ -64,10 +58,6 @@ export async function startServer(
   logger: Logger,
   parts: ServerParts = {},
 ): Promise<MemberServer> {
-  const fault = nodeVersionFault(process.version);
-  if (fault !== undefined) {
-    throw new ConfigError(fault);
-  }
   await checkPorts(given);
   preloadFiles();
   const own = given.dataDir === "" ? new MemoryDisk() : diskAt(given.dataDir, given.walDir);

@@ -136,6 +136,7 @@ export const directImports: readonly string[] = [
   "protocols/redis/rdb/saved-file.ts",
   "server/snapshot-files.ts",
   "base/bytes.ts",
+  "base/node-version.ts",
   "base/metrics-text.ts",
   "base/text/text-file.ts",
 ];
