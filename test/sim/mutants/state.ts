@@ -88,9 +88,9 @@ export const stateMutants: readonly Mutant[] = [
     name: "replay-after-install",
     bug: "events come again after a received state was put in place",
     file: "src/state/watch/registry.ts",
-    find: 'watcher.state === "synced" ? ((seen + 1) as Revision) : watcher.next;',
-    replace: "seen as Revision;",
-    flags: ["--faults", "leaveBehind"],
+    find: "watcher.next = floor > watcher.next ? floor : watcher.next;",
+    replace: "watcher.next = seen;",
+    flags: ["--faults", "leaveBehind,stalledReads"],
   },
   {
     name: "txn-sees-own-writes",
