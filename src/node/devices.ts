@@ -46,9 +46,11 @@ export interface NodeConfig {
   readonly quotaBytes: number;
   /** History that stays when the quota is near; 0 or nothing never removes any. */
   readonly quotaCompactionRetentionMs?: number | undefined;
-  /** The quota of the other protocols' data; none by default or 0. */
+  /** The quota of Redis and Memcached data; none by default or 0. */
   readonly dataQuotaBytes?: number | undefined;
-  /** What happens to that data near its quota, unless clients set it; nothing by default. */
+  /** The same for tables. */
+  readonly tableQuotaBytes?: number | undefined;
+  /** What happens to Redis' data near its quota, unless clients set it; nothing by default. */
   readonly evictionPolicy?: EvictionPolicy | undefined;
   readonly memoryBudgetBytes: number;
   /** Sizes of the store's records, where they are not to be the usual ones. */

@@ -260,7 +260,7 @@ export interface Operations {
   catchUp(): Promise<void> | undefined;
 }
 
-/** The quota of the data store. */
+/** The quota of the keys of Redis and Memcached clients. */
 export interface DataQuota {
   /** Of the keys that exist now. */
   readonly sizeInUseBytes: number;
@@ -279,6 +279,13 @@ export interface DataQuota {
     caller: Caller,
     settings: Partial<DataStoreSettings>,
   ): Promise<CommandResult | ErrorResult>;
+}
+
+/** The quota of the tables, with their indexes, streams and backups. */
+export interface TableQuota
+  extends Pick<DataQuota, "sizeInUseBytes" | "hasSpaceFor" | "waitForSpace"> {
+  /** 0 for no limit. */
+  readonly bytesMax: number;
 }
 
 /** How keys of the data store are used, by their hashes. Eviction chooses by this. */
@@ -375,6 +382,7 @@ export interface NodeHandle {
   readonly dataReads: DataReads;
   readonly dataChanges: DataChanges;
   readonly dataQuota: DataQuota;
+  readonly tableQuota: TableQuota;
   readonly keyUsage: KeyUsage;
   readonly peers: PeerMessaging;
   /** Users, roles and permissions as applied here now; cheap. */

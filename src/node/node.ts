@@ -36,6 +36,7 @@ import type {
   Operations,
   Standing,
   StateReader,
+  TableQuota,
 } from "./handle.ts";
 import { Hasher } from "./integrity/hasher.ts";
 import { IntegrityChecks } from "./integrity/integrity-checks.ts";
@@ -66,6 +67,7 @@ export class QuorateNode implements NodeHandle {
   readonly dataReads: DataReads;
   readonly dataChanges: DataChangeFeed;
   readonly dataQuota: DataQuota;
+  readonly tableQuota: TableQuota;
   readonly keyUsage: KeyUsage;
   readonly peers: ProtocolMessaging;
   readonly leases: LeaseService;
@@ -107,8 +109,9 @@ export class QuorateNode implements NodeHandle {
     this.peers = new ProtocolMessaging(parts);
     this.operations = new OperationProposer(parts, this.#gate, this.peers);
     this.#expiry = new ExpiryService(parts, this.#gate);
-    const { maintainer, quota, usage } = this.#expiry;
+    const { maintainer, quota, tableQuota, usage } = this.#expiry;
     this.dataQuota = quota;
+    this.tableQuota = tableQuota;
     this.keyUsage = usage;
     this.dataReads = new DataReadService(parts, maintainer, this.#gate.probeLog, this.reportFault);
     this.dataChanges = new DataChangeFeed(this.reportFault);

@@ -95,10 +95,12 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   readonly quotaBytes: number;
   /** History that is kept when old revisions go because the quota is near; 0 keeps all. */
   readonly quotaCompactionRetentionMs: number;
-  /** Space of what clients of other protocols than etcd's store; 0 for no limit. */
+  /** Space of what Redis and Memcached clients store; 0 for no limit. */
   readonly dataQuotaBytes: number;
   /** What happens to it near the quota, unless clients set it. */
   readonly evictionPolicy: EvictionPolicy;
+  /** Space of the tables, with their indexes, streams and backups; 0 for no limit. */
+  readonly tableQuotaBytes: number;
   readonly memoryBudgetBytes: number;
   readonly txnOpsMax: number;
   readonly requestSizeBytesMax: number;
@@ -168,6 +170,7 @@ export const extraStreamsDefault = 100_000;
 /** As long as the kube-apiserver keeps history by itself, milliseconds. */
 export const quotaCompactionRetentionMsDefault = 300_000;
 export const dataQuotaBytesDefault = 8 * 1024 * 1024 * 1024;
+export const tableQuotaBytesDefault = 8 * 1024 * 1024 * 1024;
 
 /** Checks the relation of heartbeat and election timeout; the texts are etcd's. */
 export function checkTimes(heartbeatIntervalMs: number, electionTimeoutMs: number): void {

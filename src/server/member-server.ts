@@ -403,6 +403,7 @@ export class MemberServer {
       quotaBytes: config.quotaBytes,
       quotaCompactionRetentionMs: config.quotaCompactionRetentionMs,
       dataQuotaBytes: config.dataQuotaBytes,
+      tableQuotaBytes: config.tableQuotaBytes,
       evictionPolicy: config.evictionPolicy,
       authTokenTtlMs: config.authTokenTtlMs,
       memoryBudgetBytes: config.memoryBudgetBytes,

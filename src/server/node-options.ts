@@ -10,6 +10,7 @@ import {
   type InitialMember,
   memoryBudgetBytesMin,
   dataQuotaBytesDefault,
+  tableQuotaBytesDefault,
   extraStreamsDefault,
   operationSizeBytesDefault,
   quotaBytesDefault,
@@ -80,6 +81,11 @@ export interface NodeOptions {
    * minutes by default, 0 never removes any.
    */
   readonly quotaCompactionRetentionMs?: number | undefined;
+  /**
+   * Size of the DynamoDB tables beyond which writes that add to them are refused, bytes; 8 GiB by
+   * default, Infinity for no limit.
+   */
+  readonly tableQuotaBytes?: number | undefined;
   /** Memory for caches, bytes; by default a sixteenth of the machine's, 256 MiB to 1 GiB. */
   readonly memoryBudgetBytes?: number | undefined;
   /** 100 by default. */
@@ -111,6 +117,7 @@ const known: ReadonlySet<string> = new Set<keyof NodeOptions>([
   "corsOrigins",
   "quotaBytes",
   "quotaCompactionRetentionMs",
+  "tableQuotaBytes",
   "memoryBudgetBytes",
   "heartbeatIntervalMs",
   "electionTimeoutMs",
@@ -147,7 +154,8 @@ export function configOf(options: NodeOptions): ServerConfig {
     peerTls,
     heartbeatIntervalMs,
     electionTimeoutMs,
-    quotaBytes: quotaOf(options.quotaBytes),
+    quotaBytes: quotaOf("quotaBytes", options.quotaBytes ?? quotaBytesDefault),
+    tableQuotaBytes: tableQuotaOf(options.tableQuotaBytes),
     quotaCompactionRetentionMs: whole(
       "quotaCompactionRetentionMs",
       options.quotaCompactionRetentionMs ?? quotaCompactionRetentionMsDefault,
@@ -374,11 +382,15 @@ function whole(option: string, value: number): number {
   return value;
 }
 
-function quotaOf(quotaBytes: number = quotaBytesDefault): number {
-  if (quotaBytes !== Number.POSITIVE_INFINITY && whole("quotaBytes", quotaBytes) === 0) {
-    throw new ConfigError("quotaBytes must be above 0; Infinity for no limit");
+function quotaOf(option: string, quotaBytes: number): number {
+  if (quotaBytes !== Number.POSITIVE_INFINITY && whole(option, quotaBytes) === 0) {
+    throw new ConfigError(`${option} must be above 0; Infinity for no limit`);
   }
   return quotaBytes;
+}
+
+function tableQuotaOf(quotaBytes: number = tableQuotaBytesDefault): number {
+  return quotaOf("tableQuotaBytes", quotaBytes) === Number.POSITIVE_INFINITY ? 0 : quotaBytes;
 }
 
 function budgetOf(memoryBudgetBytes: number = defaultMemoryBudgetBytes()): number {

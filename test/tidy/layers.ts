@@ -9,7 +9,7 @@ export interface Layer {
   readonly packages: readonly string[];
 }
 
-const state = ["mvcc", "watch", "keyspace", "lease", "auth", "membership"].map(
+const state = ["mvcc", "watch", "keyspace", "tables", "lease", "auth", "membership"].map(
   (name) => `state/${name}`,
 );
 const belowNode = [
@@ -35,6 +35,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   "state/auth": { level: 2, folders: ["wire"], packages: [] },
   "state/membership": { level: 2, folders: ["wire"], packages: [] },
   "state/keyspace": { level: 2, folders: ["state/mvcc"], packages: [] },
+  "state/tables": {
+    level: 2,
+    folders: ["wire", "state/mvcc", "state/keyspace"],
+    packages: ["decimal.js", "@noble/hashes", "@exodus/bytes"],
+  },
   "state/apply": { level: 3, folders: ["wire", ...state], packages: [] },
   "net/listener": { level: 1, folders: [], packages: ["node"] },
   "net/http2": { level: 2, folders: ["net/listener"], packages: ["node", "@grpc/grpc-js"] },

@@ -204,6 +204,7 @@ function readLimits(read: SettingReader) {
     quotaBytes: quota < 0 ? Number.POSITIVE_INFINITY : quota === 0 ? quotaBytesDefault : quota,
     quotaCompactionRetentionMs: read.durationMs("quota-compaction-retention"),
     dataQuotaBytes: parseSizeBytes(read.text("quota-data-bytes")),
+    tableQuotaBytes: parseSizeBytes(read.text("quota-table-bytes")),
     evictionPolicy: read.text("data-eviction-policy") as EvictionPolicy,
     memoryBudgetBytes,
     txnOpsMax: read.positive("max-txn-ops"),

@@ -94,6 +94,13 @@ export const ownFlags: readonly Flag[] = [
     "Space of what Redis and Memcached clients store; beyond it their writes fail. 0 for no limit.",
   ),
   row(
+    "quota-table-bytes",
+    "size",
+    "8GiB",
+    "works",
+    "Space of DynamoDB tables with their indexes, streams and backups; beyond it writes that add to them fail. 0 for no limit.",
+  ),
+  row(
     "data-eviction-policy",
     "choice",
     "noeviction",

@@ -9,6 +9,7 @@
 //   then. It is a byte, so the time itself need not be in the log before each command.
 // - Between entries each member counts on by itself (data-clock.ts), and the next leader continues
 //   from there.
+// - The background jobs of tables take their steps in the same entries, when one of them is due.
 // - No client asks for old revisions of this store. They are compacted once they may take a third
 //   as much space as what is current, and some time after the last change.
 
@@ -20,21 +21,16 @@ import {
   type DataMaintenanceResult,
   isDataSettings,
   isOperation,
-  readTogether,
   setClockAge,
 } from "../../state/apply/index.ts";
-import {
-  type EvictionSearch,
-  findEvictable,
-  hasLeftovers,
-  nextExpiryMs,
-  toUnixMs,
-} from "../../state/keyspace/index.ts";
+import { nextExpiryMs, toUnixMs } from "../../state/keyspace/index.ts";
 import { DataMaintenance } from "../../wire/index.ts";
 import type { ReplicatedState } from "../apply/replicated-state.ts";
 import { removedAtOnce } from "../loading/batch-size.ts";
 import type { RemovalDebt } from "./removal-debt.ts";
 import { DataClock } from "./data-clock.ts";
+import { keyspaceBytesOf } from "./data-sizes.ts";
+import { type Due, dueIn } from "./due-work.ts";
 import type { Eviction } from "./eviction.ts";
 import { RemovalSteps } from "./removal-steps.ts";
 import { TimeExchange, type TimeExchangeNode } from "./time-exchange.ts";
@@ -49,6 +45,8 @@ const checkDelayMs = 5;
 /** Removed by one command: some tenths of a millisecond. */
 const expiredMax = 100;
 const sweptMax = 500;
+/** Jobs of tables that take a step in one command, unless the first ones take long. */
+const tableJobsMax = 8;
 /** Timers cannot wait longer than some weeks. */
 const timerMsMax = 3_600_000;
 /**
@@ -87,17 +85,6 @@ export interface DataMaintainerNode extends TimeExchangeNode {
   append(kind: "dataMaintenance", encoded: Uint8Array): boolean;
   /** To be told of an unexpected error. */
   fault(error: unknown): void;
-}
-
-interface Due {
-  /** When the first key expires. */
-  readonly expiryMs: number;
-  readonly hasLeftovers: boolean;
-  /**
-   * Records of keys that are to be evicted, as of a revision; undefined when that is not needed.
-   */
-  readonly evicted: readonly Uint8Array[] | undefined;
-  readonly evictedRevision: number;
 }
 
 export class DataMaintainer {
@@ -238,7 +225,7 @@ export class DataMaintainer {
       this.#checkAfter(checkDelayMs);
       return;
     }
-    const { clockMs, expired, chosen, swept, isComplete } = result;
+    const { clockMs, expired, chosen, swept, tableSteps, isComplete } = result;
     if (clockMs > 0) {
       this.#steps.applied(result.toldMs);
       this.#followDate(result);
@@ -250,7 +237,7 @@ export class DataMaintainer {
     if (!isComplete) {
       this.#backOff();
     }
-    const isMoreLikely = expired.length > 0 || swept > 0 || chosen > 0;
+    const isMoreLikely = expired.length > 0 || swept > 0 || chosen > 0 || tableSteps > 0;
     this.#checkAfter(isMoreLikely ? 0 : checkDelayMs);
   }
 
@@ -363,8 +350,11 @@ export class DataMaintainer {
   /** Never rejects. */
   async #check(): Promise<void> {
     const isEvicting = this.#clock.monotonicMs() < this.#evictsUntilMs;
-    const search = isEvicting ? undefined : this.#eviction.search(this.#node.state().data);
     try {
+      const sizeBytes = this.#node.read(({ data }) => keyspaceBytesOf(data));
+      const liveBytes = sizeBytes instanceof Promise ? await sizeBytes : sizeBytes;
+      const { data } = this.#node.state();
+      const search = isEvicting ? undefined : this.#eviction.search(liveBytes, data);
       this.#act(await this.#node.read((state) => dueIn(state, search)));
     } catch (error) {
       // A failure to read stops the member by itself.
@@ -376,7 +366,7 @@ export class DataMaintainer {
     }
   }
 
-  #act({ expiryMs, hasLeftovers: isSweepDue, evicted, evictedRevision }: Due): void {
+  #act({ expiryMs, jobMs, hasLeftovers: isSweepDue, evicted, evictedRevision }: Due): void {
     const term = this.#node.leadingTerm();
     if (term === undefined || this.#isStopped) {
       return;
@@ -387,8 +377,10 @@ export class DataMaintainer {
     const { nowMs } = this;
     const compact = this.#isCompactionDue();
     const isEvictionDue = evicted !== undefined && evicted.length > 0;
-    if (expiryMs <= nowMs || isSweepDue || compact || isEvictionDue) {
-      const isAppended = this.#remove(term, { compact, evicted: evicted ?? [], evictedRevision });
+    const dueMs = Math.min(expiryMs, jobMs);
+    if (dueMs <= nowMs || isSweepDue || compact || isEvictionDue) {
+      const work = { compact, evicted: evicted ?? [], evictedRevision };
+      const isAppended = this.#remove(term, work, jobMs <= nowMs);
       if (isAppended && isEvictionDue) {
         this.#evictsUntilMs = this.#clock.monotonicMs() + retryMs;
       }
@@ -400,13 +392,13 @@ export class DataMaintainer {
     const isAllCompacted = data.revision <= Math.max(1, data.compactedRevision);
     const compactAtMs = Math.max(this.#compactedAtMs + compactAfterMs, this.#heldUntilMs);
     const waitMs = isAllCompacted ? timerMsMax : compactAtMs - this.#clock.monotonicMs();
-    if (expiryMs < Number.POSITIVE_INFINITY || !isAllCompacted) {
-      this.#checkAfter(Math.max(1, Math.ceil(Math.min(waitMs, expiryMs - this.time.nowMs))));
+    if (dueMs < Number.POSITIVE_INFINITY || !isAllCompacted) {
+      this.#checkAfter(Math.max(1, Math.ceil(Math.min(waitMs, dueMs - this.time.nowMs))));
     }
   }
 
   /** Appends `work` and the time in any case, and the steps of removal that are missing. */
-  #remove(term: Term, work: Partial<DataMaintenance>): boolean {
+  #remove(term: Term, work: Partial<DataMaintenance>, isJobDue: boolean): boolean {
     const count = this.#steps.countFor(this.#debt.records);
     if (count === 0) {
       return this.#appendTime(term, work);
@@ -415,6 +407,7 @@ export class DataMaintainer {
     const step = {
       expiredMax: removedAtOnce(data, expiredMax),
       sweptMax: removedAtOnce(data, sweptMax),
+      tableJobsMax: isJobDue ? tableJobsMax : 0,
     };
     let appended = 0;
     while (
@@ -460,18 +453,4 @@ export class DataMaintainer {
       (revision > Math.max(1, compactedRevision) && atMs - this.#compactedAtMs >= compactAfterMs)
     );
   }
-}
-
-/** What deleted keys have left behind goes first: it may free enough space. */
-function dueIn({ data }: ReplicatedState, search: EvictionSearch | undefined): Due {
-  const isSweepDue = hasLeftovers(data);
-  return {
-    expiryMs: nextExpiryMs(data) ?? Number.POSITIVE_INFINITY,
-    hasLeftovers: isSweepDue,
-    evicted:
-      search === undefined || isSweepDue
-        ? undefined
-        : readTogether(data, (reader) => findEvictable(reader, search)),
-    evictedRevision: data.revision,
-  };
 }

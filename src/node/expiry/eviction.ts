@@ -52,9 +52,14 @@ export class Eviction {
     this.#logger = logger;
   }
 
-  /** What to look for; undefined while there is enough space, or nothing is to be evicted. */
-  search(data: Pick<ValueStore, "liveBytes" | "keyCount">): EvictionSearch | undefined {
-    const { liveBytes } = data;
+  /**
+   * What to look for; undefined while there is enough space, or nothing is to be evicted.
+   * `liveBytes` are those of `data` without the tables.
+   */
+  search(
+    liveBytes: number,
+    data: Pick<ValueStore, "liveBytes" | "keyCount">,
+  ): EvictionSearch | undefined {
     const { bytesMax, evictionPolicy: policy } = this.#limits;
     const reserveBytes = reserveBytesOf(bytesMax);
     const overBytes = liveBytes - (bytesMax - reserveBytes);

@@ -1,5 +1,5 @@
-// Connects the parts that expire and evict keys of the data store and enforce its quota, and passes
-// each applied command to them.
+// Connects the parts that expire and evict keys of the data store and enforce its quotas, and
+// passes each applied command to them.
 
 import { type DataStoreSettings, readSettings } from "../../state/apply/index.ts";
 import { readClock } from "../../state/keyspace/index.ts";
@@ -8,10 +8,12 @@ import type { Parts } from "../parts.ts";
 import type { ProposalGate } from "../proposals/proposal-gate.ts";
 import { DataLimits } from "./data-limits.ts";
 import { DataMaintainer, type DataMaintainerNode } from "./data-maintainer.ts";
+import { DataSizes } from "./data-sizes.ts";
 import { Eviction } from "./eviction.ts";
 import { KeyUsageTracker } from "./key-usage-tracker.ts";
 import { QuotaEnforcer } from "./quota-enforcer.ts";
 import { RemovalDebt } from "./removal-debt.ts";
+import { TableQuotaEnforcer } from "./table-quota.ts";
 
 type ExpiryParts = Parts<
   | "config"
@@ -29,6 +31,7 @@ type ExpiryParts = Parts<
 export class ExpiryService {
   readonly maintainer: DataMaintainer;
   readonly quota: QuotaEnforcer;
+  readonly tableQuota: TableQuotaEnforcer;
   readonly usage: KeyUsageTracker;
   readonly #machine: ExpiryParts["machine"];
   readonly #limits: DataLimits;
@@ -37,11 +40,13 @@ export class ExpiryService {
   constructor(parts: ExpiryParts, gate: ProposalGate) {
     const { config, clock, metrics, machine, proposer } = parts;
     const limits = new DataLimits(config);
+    const sizes = new DataSizes(parts);
     this.#machine = machine;
     this.#limits = limits;
     metrics.showData({
       store: () => machine.state.data,
       limits,
+      sizeBytes: () => sizes.keyspaceBytes,
       read: (read) => machine.read(({ data }) => read(data)),
     });
     this.#debt = new RemovalDebt(
@@ -52,7 +57,8 @@ export class ExpiryService {
       clock,
     );
     this.usage = new KeyUsageTracker(parts);
-    this.quota = new QuotaEnforcer(parts, limits, this.#debt, gate);
+    this.quota = new QuotaEnforcer(parts, limits, sizes, this.#debt, gate);
+    this.tableQuota = new TableQuotaEnforcer(parts, sizes, gate);
     const eviction = new Eviction(limits, this.usage.reads, parts, () => this.quota.cannotEvict());
     this.maintainer = new DataMaintainer(
       maintainedNode(parts),
@@ -85,6 +91,7 @@ export class ExpiryService {
       this.usage.countRemoved(result);
     }
     this.quota.applied(result);
+    this.tableQuota.applied(result);
   }
 
   /** Of a store that was just opened. */

@@ -1,4 +1,5 @@
-// Decides whether a write fits into the data store, and lets it wait while space is being freed.
+// Decides whether a write of Redis or Memcached fits into their quota, and lets it wait while space
+// is being freed.
 
 import {
   type CommandResult,
@@ -12,6 +13,7 @@ import type { DataQuota, DataResult } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import type { ProposalGate } from "../proposals/proposal-gate.ts";
 import type { DataLimits } from "./data-limits.ts";
+import type { DataSizes } from "./data-sizes.ts";
 import { reserveBytesOf } from "./eviction.ts";
 import { FallingLimit } from "./falling-limit.ts";
 import type { RemovalDebt } from "./removal-debt.ts";
@@ -20,6 +22,7 @@ import { SpaceQueue } from "./space-queue.ts";
 export class QuotaEnforcer implements DataQuota {
   readonly limits: DataLimits;
   readonly #machine: Parts<"machine">["machine"];
+  readonly #sizes: DataSizes;
   readonly #debt: Pick<RemovalDebt, "isRemovalDue">;
   readonly #gate: ProposalGate;
   readonly #fallingLimit = new FallingLimit();
@@ -31,11 +34,13 @@ export class QuotaEnforcer implements DataQuota {
   constructor(
     { clock, machine }: Parts<"clock" | "machine">,
     limits: DataLimits,
+    sizes: DataSizes,
     debt: Pick<RemovalDebt, "isRemovalDue">,
     gate: ProposalGate,
   ) {
     this.limits = limits;
     this.#machine = machine;
+    this.#sizes = sizes;
     this.#debt = debt;
     this.#gate = gate;
     this.#awaitingEviction = new SpaceQueue(clock, gate.probeLog);
@@ -43,7 +48,7 @@ export class QuotaEnforcer implements DataQuota {
   }
 
   get sizeInUseBytes(): number {
-    return this.#machine.state.data.liveBytes;
+    return this.#sizes.keyspaceBytes;
   }
 
   hasSpaceFor(sizeBytes: number): boolean {

@@ -16,6 +16,8 @@ import type { DataLimits } from "../expiry/data-limits.ts";
 export interface DataMetricsSource {
   store(): ValueStore;
   readonly limits: Pick<DataLimits, "bytesMax" | "evictionPolicy">;
+  /** Without the tables. */
+  sizeBytes(): number;
   /** A promise if something must be loaded from disk first. */
   read<T>(read: (store: ValueStore) => T): T | Promise<T>;
 }
@@ -76,7 +78,7 @@ export function registerDataMetrics(registry: MetricsRegistry, source: DataMetri
   };
   registry.onCollect(() => {
     const store = source.store();
-    size.set(store.liveBytes);
+    size.set(source.sizeBytes());
     quota.set(source.limits.bytesMax);
     evicts.set(source.limits.evictionPolicy === "noeviction" ? 0 : 1);
     revision.set(store.revision);

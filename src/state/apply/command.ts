@@ -101,6 +101,8 @@ export interface DataMaintenanceResult {
   readonly evicted: readonly EvictedKey[];
   /** Records that were removed because nothing referred to them. */
   readonly swept: number;
+  /** Steps that background jobs of the tables have taken. */
+  readonly tableSteps: number;
   /** More has expired or is left to sweep. False, too, if that cannot be done. */
   readonly isRemovalDue: boolean;
   /** False when a part of it has failed, and would fail again. */

@@ -38,7 +38,7 @@ import {
 } from "../../wire/index.ts";
 import type { CallerPermissions } from "./caller-permissions.ts";
 import type { AlarmKind, CommandKind, RequestOf } from "./command.ts";
-import { maintainData, touchEvicted } from "./data-maintenance.ts";
+import { maintainData, touchMaintained } from "./data-maintenance.ts";
 import { changeSettings } from "./data-settings.ts";
 import type { CommandDefinition } from "./definition.ts";
 import { compact, executeDeleteRange } from "./key-commands.ts";
@@ -216,7 +216,7 @@ export const commands: Definitions = {
     stoppedBy: byCorruption,
     authorize: onlyRoot,
     isOnData: true,
-    touch: touchEvicted,
+    touch: touchMaintained,
     execute: maintainData,
   },
   dataSettings: {

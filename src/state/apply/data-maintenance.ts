@@ -11,7 +11,9 @@ import {
   removeExpired,
   resumedClockMs,
   type StateClock,
+  toUnixMs,
 } from "../keyspace/index.ts";
+import { type JobsResult, type Now, runJobs } from "../tables/index.ts";
 import type { DataMaintenance } from "../../wire/index.ts";
 import type {
   CommandResult,
@@ -21,10 +23,22 @@ import type {
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, DryRunTransaction } from "./definition.ts";
+import type { DataTransaction, OperationParts } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 
 /** The date may be off by this much. Each correction changes what EXPIRETIME answers. */
 const dateToleranceMs = 100;
+
+const nothing = {
+  clockMs: 0,
+  clockOffsetMs: 0,
+  expired: [],
+  evicted: [],
+  swept: 0,
+  tableSteps: 0,
+  isRemovalDue: false,
+  isComplete: true,
+};
 
 export type DateBounds = Pick<DataMaintenance, "earliestMs" | "latestMs">;
 
@@ -50,6 +64,20 @@ function nextClock(old: StateClock, request: DataMaintenance, correctsDate: bool
   return { clockMs, clockOffsetMs: dateMs - clockMs };
 }
 
+function nowOf(clock: StateClock): Now {
+  return { clockMs: clock.clockMs, unixMs: toUnixMs(clock, clock.clockMs) };
+}
+
+/** Release 0.2 knows no tables, so its entries read nothing of them. */
+function runTableJobs(
+  transaction: DataTransaction,
+  { tableJobsMax }: DataMaintenance,
+  clock: StateClock,
+  parts: Pick<OperationParts, "begin" | "isLong">,
+): JobsResult | undefined {
+  return tableJobsMax === 0 ? undefined : runJobs(transaction, nowOf(clock), tableJobsMax, parts);
+}
+
 export function isOfDataStore(result: CommandResult): result is DataStoreResult {
   const { kind } = result;
   return kind === "operation" || kind === "dataMaintenance" || kind === "dataSettings";
@@ -71,15 +99,6 @@ export function maintainData(
     term: position.term,
     toldMs: request.clockMs,
     chosen: request.evicted.length,
-  };
-  const nothing = {
-    clockMs: 0,
-    clockOffsetMs: 0,
-    expired: [],
-    evicted: [],
-    swept: 0,
-    isRemovalDue: false,
-    isComplete: true,
   };
   if (term !== position.term) {
     return { kind: "dataMaintenance", revision: data.revision, ...entry, ...nothing };
@@ -109,13 +128,16 @@ export function maintainData(
         [],
       );
       const swept = part(() => sweep(transaction, transaction, sweptMax, { bytesLeft }), 0);
+      const jobs = runTableJobs(transaction, request, clock, parts);
       parts.end();
       return {
         ...clock,
         expired,
         evicted,
         swept,
-        isRemovalDue: isComplete && isRemovalDue(transaction, keySpace),
+        tableSteps: jobs?.stepCount ?? 0,
+        isRemovalDue:
+          isComplete && (isRemovalDue(transaction, keySpace) || jobs?.isRemovalDue === true),
         isComplete,
       };
     },
@@ -128,8 +150,14 @@ export function maintainData(
   return { kind: "dataMaintenance", revision: data.revision, ...entry, ...value };
 }
 
-/** Keys that are evicted were not used for long: mostly they are not in memory. */
-export function touchEvicted(dryRun: DryRunTransaction, { evicted }: DataMaintenance): void {
+const oneLongPart = { begin: () => undefined, isLong: false };
+
+/** Keys that are evicted, and the items that jobs walk through, mostly are not in memory. */
+export function touchMaintained(dryRun: DryRunTransaction, request: DataMaintenance): void {
   const always = Number.MAX_SAFE_INTEGER as Revision;
-  tryOut(() => evict(dryRun, dryRun, new KeySpace(dryRun, dryRun), evicted, always));
+  tryOut(() => evict(dryRun, dryRun, new KeySpace(dryRun, dryRun), request.evicted, always));
+  if (request.tableJobsMax > 0) {
+    const clock = (): StateClock => nextClock(readClock(dryRun), request, true);
+    tryOut(() => runTableJobs(dryRun, request, clock(), oneLongPart));
+  }
 }

@@ -480,6 +480,8 @@ export interface ValueStore extends Store, ValueReader {
    * data store.
    */
   readonly liveBytes: number;
+  /** The part of that in the keys below `key`. May throw MissingRecords. */
+  liveBytesBelow(key: Uint8Array): number;
 }
 
 /**

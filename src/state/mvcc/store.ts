@@ -25,6 +25,7 @@ import { KvHash } from "./backup/hash.ts";
 import { NewestPositions } from "./backup/newest-positions.ts";
 import { isOrphan } from "./recovery/orphans.ts";
 import { PinnedRevision } from "./values/pinned-revision.ts";
+import { weightBelow } from "./values/weight-below.ts";
 import { OpenTransaction, Reader } from "./reader.ts";
 import type { StoreState } from "./state.ts";
 import { Writer } from "./transaction/transaction.ts";
@@ -262,6 +263,10 @@ export class MvccStore extends Reader implements ValueStore {
 
   get liveBytes(): number {
     return this.state.keys.weight;
+  }
+
+  liveBytesBelow(key: Uint8Array): number {
+    return weightBelow(this.whole.keys, key);
   }
 
   get memoryBytes(): number {

@@ -872,6 +872,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 8, name: "is_wall_time", jsonName: "isWallTime", property: "isWallTime", type: "bool", repeated: false },
       { number: 9, name: "earliest_ms", jsonName: "earliestMs", property: "earliestMs", type: "uint64", repeated: false, asNumber: true },
       { number: 10, name: "latest_ms", jsonName: "latestMs", property: "latestMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 11, name: "table_jobs_max", jsonName: "tableJobsMax", property: "tableJobsMax", type: "uint32", repeated: false },
     ],
   },
   "quoratepb.TimeAnswer": {

@@ -545,6 +545,7 @@ export interface DataMaintenance {
   readonly isWallTime: boolean;
   readonly earliestMs: number;
   readonly latestMs: number;
+  readonly tableJobsMax: number;
 }
 
 const dataMaintenanceFields: KnownFields = {
@@ -560,6 +561,7 @@ const dataMaintenanceFields: KnownFields = {
     8: "IsWallTime",
     9: "EarliestMs",
     10: "LatestMs",
+    11: "TableJobsMax",
   },
 };
 
@@ -576,6 +578,7 @@ export const DataMaintenance = {
       isWallTime: partial.isWallTime ?? false,
       earliestMs: partial.earliestMs ?? 0,
       latestMs: partial.latestMs ?? 0,
+      tableJobsMax: partial.tableJobsMax ?? 0,
     };
   },
   encode(message: DataMaintenance): Uint8Array {
@@ -584,6 +587,10 @@ export const DataMaintenance = {
     return sharedWriter.finish();
   },
   encodeTo(message: DataMaintenance, writer: Writer): void {
+    if (message.tableJobsMax !== 0) {
+      writer.uint64(message.tableJobsMax);
+      writer.tag(88);
+    }
     if (message.latestMs !== 0) {
       writer.uint64(message.latestMs);
       writer.tag(80);
@@ -640,6 +647,7 @@ export const DataMaintenance = {
     let isWallTime: DataMaintenance["isWallTime"] = false;
     let earliestMs: DataMaintenance["earliestMs"] = 0;
     let latestMs: DataMaintenance["latestMs"] = 0;
+    let tableJobsMax: DataMaintenance["tableJobsMax"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -673,11 +681,14 @@ export const DataMaintenance = {
         case 80:
           latestMs = reader.uint64();
           break;
+        case 88:
+          tableJobsMax = reader.uint32();
+          break;
         default:
           reader.unknown(tag, dataMaintenanceFields);
       }
     }
-    return { term, clockMs, expiredMax, sweptMax, compact, evicted, evictedRevision, isWallTime, earliestMs, latestMs };
+    return { term, clockMs, expiredMax, sweptMax, compact, evicted, evictedRevision, isWallTime, earliestMs, latestMs, tableJobsMax };
   },
 };
 

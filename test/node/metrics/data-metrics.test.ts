@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-registry.ts";
+import { keyspaceBytesOf } from "../../../src/node/expiry/data-sizes.ts";
 import { registerDataMetrics } from "../../../src/node/metrics/data-metrics.ts";
 import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
 
@@ -10,6 +11,7 @@ it("tells the size that counts for the quota, without what was overwritten or de
   registerDataMetrics(registry, {
     store: () => world.store,
     limits: { bytesMax: 1_000_000, evictionPolicy: "noeviction" },
+    sizeBytes: () => keyspaceBytesOf(world.store),
     read: (read) => read(world.store),
   });
   const kilobytes = async (): Promise<number> =>

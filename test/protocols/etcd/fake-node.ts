@@ -82,6 +82,7 @@ export class FakeNode implements NodeHandle {
   readonly dataReads = this.#noData.dataReads;
   readonly dataChanges = this.#noData.dataChanges;
   readonly dataQuota = this.#noData.dataQuota;
+  readonly tableQuota = this.#noData.tableQuota;
   readonly keyUsage = this.#noData.keyUsage;
   readonly peers = this.#noData.peers;
   readonly reportFault = this.#noData.reportFault;

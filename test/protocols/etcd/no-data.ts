@@ -15,6 +15,7 @@ type DataParts = Pick<
   | "dataReads"
   | "dataChanges"
   | "dataQuota"
+  | "tableQuota"
   | "keyUsage"
   | "peers"
   | "reportFault"
@@ -48,6 +49,12 @@ export function noDataOf(memberId: MemberId): DataParts {
       isFreeingSpace: false,
       waitForSpace: () => undefined,
       changeSettings: refuse,
+    },
+    tableQuota: {
+      sizeInUseBytes: 0,
+      bytesMax: 0,
+      hasSpaceFor: () => true,
+      waitForSpace: () => undefined,
     },
     keyUsage: {
       noteRead: () => undefined,
