@@ -32,7 +32,15 @@ export class OperationProposer implements Operations {
     deadlineMs?: number,
   ): Promise<OperationResult<Value> | ErrorResult> {
     const body = encodeOperation(operation, request);
-    const result = this.#gate.propose("operation", body, caller, onPart as OnPart, deadlineMs);
+    const { sizeBytesMax } = operation;
+    const result = this.#gate.propose(
+      "operation",
+      body,
+      caller,
+      onPart as OnPart,
+      deadlineMs,
+      sizeBytesMax,
+    );
     return result as Promise<OperationResult<Value>>;
   }
 

@@ -33,12 +33,13 @@ export class ProposalGate {
     caller: Caller,
     onPart?: OnPart,
     deadlineMs?: number,
+    sizeBytesMax?: number,
   ): Promise<CommandResult> {
     const level = requiredLevels.get(kind);
     return level === undefined
-      ? this.#proposer.propose(kind, encoded, caller, onPart, deadlineMs)
+      ? this.#proposer.propose(kind, encoded, caller, onPart, deadlineMs, sizeBytesMax)
       : this.#features.use(level, () =>
-          this.#proposer.propose(kind, encoded, caller, onPart, deadlineMs),
+          this.#proposer.propose(kind, encoded, caller, onPart, deadlineMs, sizeBytesMax),
         );
   }
 

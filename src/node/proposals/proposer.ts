@@ -66,12 +66,14 @@ export class Proposer {
     caller: Caller,
     onPart?: OnPart,
     deadlineMs: number = this.#parts.deadlines.deadlineMs(),
+    sizeBytesMax?: number,
   ): Promise<CommandResult> {
     const { operationSizeBytesMax, requestSizeBytesMax } = this.#parts.config;
+    const configured = kind === "operation" ? operationSizeBytesMax : requestSizeBytesMax;
     // Not an async function: that would be a second promise for each command.
     try {
       this.#parts.lifecycle.checkRunning();
-      if (encoded.length > (kind === "operation" ? operationSizeBytesMax : requestSizeBytesMax)) {
+      if (encoded.length > (sizeBytesMax ?? configured)) {
         throw new QuorateError("requestTooLarge");
       }
       return this.queue.propose(kind, encoded, caller, deadlineMs, onPart);

@@ -81,6 +81,8 @@ export interface Operation<Request = unknown, Value = unknown> {
   readonly number: number;
   /** Names it in metrics and in the log of slow commands. */
   readonly name: string;
+  /** Of an encoded request, where its protocol has limits of its own; else as configured. */
+  readonly sizeBytesMax?: number;
   readonly request: {
     encode(request: Request): Uint8Array;
     /** Throws DecodeError, and nothing else, for bytes that are no such request. */
