@@ -15,6 +15,7 @@ const areas: Readonly<Record<string, string>> = {
   redis: "Redis",
   scripts: "Redis scripts",
   memcached: "Memcached",
+  dynamodb: "DynamoDB",
 };
 
 export interface Limit {

@@ -62,6 +62,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "protocols/redis": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
   "protocols/memcached": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
+  "protocols/dynamodb": {
+    level: 6,
+    folders: [...belowKeyspaceProtocols, "state/tables", "net/http"],
+    packages: ["node", "@smithy/signature-v4"],
+  },
   dashboard: {
     level: 6,
     folders: ["wire", "net/listener", "net/http"],
@@ -83,6 +88,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "protocols/etcd",
       "protocols/redis",
       "protocols/memcached",
+      "protocols/dynamodb",
       "dashboard",
     ],
     packages: ["node", "@prometheus-io/client"],
@@ -118,6 +124,7 @@ export const deterministicZone: readonly string[] = [
   "state",
   "protocols/redis/commands",
   "protocols/memcached/commands",
+  "protocols/dynamodb/commands",
 ];
 
 /** Contracts that any folder at the same level or above may import types from. */

@@ -8,6 +8,8 @@
 
 export * from "./catalog/catalog.ts";
 export * from "./catalog/schema.ts";
-export * from "./items/records.ts";
+export * from "./expressions/index.ts";
+export * from "./items/index.ts";
 export * from "./maintenance/index.ts";
 export * from "./table-error.ts";
+export * from "./values/index.ts";

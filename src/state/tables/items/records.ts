@@ -1,6 +1,6 @@
 // The records of tables in the data store. A key is the byte 0x10, the kind of record, and what is
 // listed for that kind. Ids take four bytes and times eight, big endian; `key` stands for the
-// values of key attributes, behind the digest of their partition.
+// values of key attributes (values/key-encoding.ts), behind the digest of their partition.
 
 import {
   assert,

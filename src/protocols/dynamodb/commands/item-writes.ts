@@ -1,0 +1,74 @@
+// The operation by which items change: the writes of one tick, in one entry of the log. Each of
+// them stands or falls by itself.
+
+import type { Failure, Operation, PermissionChecker } from "../../../node/handle.ts";
+import { readClock, toUnixMs } from "../../../state/keyspace/index.ts";
+import {
+  type Action,
+  type ActionResult,
+  decodeWrites,
+  encodeWrites,
+  type ItemWrite,
+  TableError,
+  tableKeyRange,
+  WriteExecutor,
+} from "../../../state/tables/index.ts";
+
+type Denial = ReturnType<PermissionChecker["read"]>;
+
+/** What is `postponed` has not been executed, and is to be proposed again. */
+export type WriteOutcome = readonly ActionResult[] | TableError | "postponed";
+
+/** A condition needs no permission to read, as at AWS. Getting attributes back does. */
+function denialOfAction(caller: PermissionChecker, action: Action): Denial {
+  const { key, rangeEnd } = tableKeyRange(action.table);
+  if (action.kind === "check") {
+    return caller.read(key, rangeEnd);
+  }
+  const reads = action.returnsItem === true || action.returnsItemOnFailure === true;
+  return caller.write(key, rangeEnd) ?? (reads ? caller.read(key, rangeEnd) : undefined);
+}
+
+function denialOfWrites(caller: PermissionChecker, writes: readonly ItemWrite[]): Denial {
+  for (const { actions } of writes) {
+    for (const action of actions) {
+      const denial = denialOfAction(caller, action);
+      if (denial !== undefined) {
+        return denial;
+      }
+    }
+  }
+  return undefined;
+}
+
+function outcomeOf(failure: Failure): WriteOutcome {
+  if (failure === "postponed") {
+    return failure;
+  }
+  return failure === "tooLarge"
+    ? new TableError("ValidationException", "The request would write too much to the indexes")
+    : new TableError("InternalServerError", "Internal server error");
+}
+
+export const itemWrites: Operation<readonly ItemWrite[], readonly WriteOutcome[]> = {
+  number: 3,
+  name: "DynamoDB items",
+  // A request of 16 MiB grows where its numbers are written out.
+  sizeBytesMax: 48 * 1024 * 1024,
+  request: { encode: encodeWrites, decode: decodeWrites },
+  stoppedBy: (alarm) => alarm === "corrupt",
+  authorize: denialOfWrites,
+  execute(transaction, writes, parts, { clockAgeMs }) {
+    const clock = readClock(transaction);
+    const clockMs = clock.clockMs + clockAgeMs;
+    const executor = new WriteExecutor(transaction, { clockMs, unixMs: toUnixMs(clock, clockMs) });
+    const outcomes = writes.map((write) => {
+      const failure = parts.isVeryLong ? "postponed" : parts.begin();
+      return failure === undefined ? executor.execute(write) : outcomeOf(failure);
+    });
+    parts.end();
+    executor.flush();
+    return outcomes;
+  },
+  failed: (writes, failure) => writes.map(() => outcomeOf(failure)),
+};
