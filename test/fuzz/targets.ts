@@ -3,6 +3,7 @@
 
 import { callTargets } from "./call-targets.ts";
 import { configTargets } from "./config-targets.ts";
+import { expressionTargets } from "./expression-targets.ts";
 import { fileTargets } from "./file-targets.ts";
 import { peerTargets } from "./peer-targets.ts";
 import { proposalTargets } from "./proposal-targets.ts";
@@ -26,4 +27,5 @@ export const targets: readonly Target[] = [
   ...redisTargets,
   ...redisImportTargets,
   ...fileTargets,
+  ...expressionTargets,
 ];
