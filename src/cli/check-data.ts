@@ -10,8 +10,8 @@ export const checkDataHelp = `Usage: quorate check-data [--json] DIR
 
 Reads the data directory of a member that is not running and says what it holds and what is wrong
 with it: log, checkpoint, LevelDB tables, checksums, members, term and commit, every key, lease and
-revision, and what Redis and Memcached clients have stored. Nothing in the directory is changed.
-Copies of a few MB are made in TMPDIR.
+revision, and what Redis, Memcached and DynamoDB clients have stored. Nothing in the directory is
+changed. Copies of a few MB are made in TMPDIR.
 
   quorate check-data default.etcd
 
@@ -124,7 +124,10 @@ function stateLines(state: StateSummary | undefined): string[] {
 }
 
 function dataText(data: StateSummary["data"]): string {
-  return data === undefined
-    ? "of Redis and Memcached clients: cannot be read"
-    : `${data.keys} keys of Redis and Memcached clients at revision ${data.revision}, hash ${data.hash}`;
+  if (data === undefined) {
+    return "of Redis, Memcached and DynamoDB clients: cannot be read";
+  }
+  const { keys, tables, revision, hash } = data;
+  const tablesText = tables === 0 ? "" : ` and ${tables} DynamoDB table${tables === 1 ? "" : "s"}`;
+  return `${keys} keys of Redis and Memcached clients${tablesText} at revision ${revision}, hash ${hash}`;
 }

@@ -39,7 +39,7 @@ test("names the member whose store differs and refuses writes, not reads", async
   const isLogged = (pattern: RegExp): boolean =>
     cluster.members.some(({ log }) => log.split("\n").some((line) => pattern.test(line)));
   const patience = { timeout: 20_000 };
-  for (const store of ["keys of etcd clients", "data of Redis and Memcached clients"]) {
+  for (const store of ["keys of etcd clients", "data of Redis, Memcached and DynamoDB clients"]) {
     const agrees = new RegExp(`(?=.*${store})(?=.*"members":3).*stores: they agree`);
     await expect.poll(() => isLogged(agrees), patience).toBe(true);
   }
@@ -54,7 +54,9 @@ test("names the member whose store differs and refuses writes, not reads", async
   const alarm = { memberId, alarm: AlarmType.CORRUPT };
   await redis.set("more", "data");
   await expect.poll(async () => (await client.alarm()).alarms, patience).toEqual([alarm]);
-  expect(isLogged(/data of Redis and Memcached clients differ.*remove each suspect/)).toBe(true);
+  expect(
+    isLogged(/data of Redis, Memcached and DynamoDB clients differ.*remove each suspect/),
+  ).toBe(true);
   expect(isLogged(/keys of etcd clients differ/)).toBe(false);
   expect(await redis.hget("user", "age")).toBe("25");
   await expect(redis.set("more", "data")).rejects.toThrow(

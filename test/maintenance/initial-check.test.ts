@@ -76,7 +76,7 @@ test("what Redis and Memcached clients have stored is compared as well", async (
   const { dataDirectory } = member.options;
   expect(await tamper(dataDirectory, "the original name", "the ORIGINAL name")).toBeGreaterThan(0);
   await expect(member.start()).rejects.toThrow(
-    /data inconsistency with peers: the hashes of the data of Redis and Memcached clients/,
+    /inconsistency with peers: the hashes of the data of Redis, Memcached and DynamoDB clients/,
   );
   expect(await tamper(dataDirectory, "the ORIGINAL name", "the original name")).toBeGreaterThan(0);
   await member.start();

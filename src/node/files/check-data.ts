@@ -6,6 +6,7 @@ import type { ConfState, LeaseId, Revision } from "../../base/index.ts";
 import { describeIdentity, inspectDirectory, problemOf } from "../../storage/index.ts";
 import type { Finding, ReadLog, Report, Shadow } from "../../storage/index.ts";
 import { commonDatabase, KeySpace } from "../../state/keyspace/index.ts";
+import { countTables } from "../../state/tables/index.ts";
 import { KeyValue } from "../../wire/index.ts";
 import type { Operation } from "../handle.ts";
 import { hashCopy } from "../integrity/data-hash.ts";
@@ -66,12 +67,13 @@ export interface StateSummary {
   readonly alarms: number;
   /** HashKV at `revision`; undefined when history cannot be read. */
   readonly hash: number | undefined;
-  /** What Redis and Memcached clients have stored; undefined when it cannot be read. */
+  /** What Redis, Memcached and DynamoDB clients have stored; undefined when it cannot be read. */
   readonly data: DataSummary | undefined;
 }
 
 export interface DataSummary {
   readonly keys: number;
+  readonly tables: number;
   readonly revision: number;
   /** What members compare. */
   readonly hash: number;
@@ -257,7 +259,7 @@ class StateCheck {
     }
   }
 
-  /** Every key of Redis and Memcached clients. Their values are read for the hash. */
+  /** Every record of the data store. Their values are read for the hash. */
   async #checkDataKeys({ data }: ReplicatedState): Promise<void> {
     const end = Uint8Array.of(0xff);
     let from: Uint8Array = new Uint8Array(0);
@@ -269,16 +271,13 @@ class StateCheck {
       if (last === undefined) {
         break;
       }
-      this.#options.onProgress(
-        `reading data of Redis clients: ${seen} of ${data.keyCount} records`,
-      );
+      this.#options.onProgress(`reading the data store: ${seen} of ${data.keyCount} records`);
       from = successor(last);
       data.trim();
     }
     if (seen !== data.keyCount) {
       throw new CorruptionError(
-        `${seen} records of Redis and Memcached clients can be read, the directory counts ` +
-          `${data.keyCount}`,
+        `${seen} records of the data store can be read, the directory counts ` + `${data.keyCount}`,
       );
     }
   }
@@ -297,11 +296,12 @@ class StateCheck {
     );
     if (eventCount !== data.keyCount) {
       throw new CorruptionError(
-        `history has the values of ${eventCount} records of Redis and Memcached clients, the ` +
+        `history has the values of ${eventCount} records of the data store, the ` +
           `directory counts ${data.keyCount}`,
       );
     }
-    return { keys, revision, hash };
+    const tables = await this.#load(data, () => countTables(data));
+    return { keys, tables, revision, hash };
   }
 
   #summary(

@@ -1,5 +1,5 @@
-// The stores that members compare by hash: etcd's keys, and the data of Redis and Memcached
-// clients. Each has a check of its own, so that a large cache does not delay the other one.
+// The stores that members compare by hash: etcd's keys, and the data of Redis, Memcached and
+// DynamoDB clients. Each has a check of its own, so that a large one does not delay the other.
 
 import { CorruptionError, type Revision } from "../../base/index.ts";
 import type { DataMaintainer } from "../expiry/data-maintainer.ts";
@@ -61,7 +61,7 @@ export function comparedData(
   };
   const node = { self: config.memberId, revision, hash };
   return {
-    title: "data of Redis and Memcached clients",
+    title: "data of Redis, Memcached and DynamoDB clients",
     hashes: new HashExchange(node, network, clock, forwardedCall.hashData),
     isUsed: () => revision() > 1,
     nextRevision: () => {

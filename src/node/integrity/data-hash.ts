@@ -1,4 +1,4 @@
-// Hashes the data store, so that members can compare the data of Redis and Memcached clients.
+// Hashes the data store, so that members can compare Redis' and Memcached's keys and the tables.
 //
 // It is HashKV of the store as if it were compacted at the revision that is asked for: of the
 // newest of each key, and of nothing else. So it does not depend on how far each member has

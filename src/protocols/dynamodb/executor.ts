@@ -27,6 +27,7 @@ import {
   loggedBytesOf,
   TableError,
   tableKeyRange,
+  TableNotReady,
   type TableSchema,
   usableTable,
 } from "../../state/tables/index.ts";
@@ -35,6 +36,9 @@ import { DynamoDbError } from "./errors.ts";
 
 /** `nowMs` is by the clock of the data store. It may run several times, and must keep no state. */
 export type TablesRead<T> = (data: DataReader, nowMs: number) => T;
+
+/** A table is not ready only for a moment, so few of them matter at a time. */
+const refusedTablesMax = 1_000;
 
 /** An operation as admission sees it. */
 interface Proposal {
@@ -93,6 +97,7 @@ export class DynamoDbExecutor {
   readonly #admission: OperationAdmission<Proposal, ErrorCode>;
   readonly #renewed: ReauthorizedWrites;
   readonly #writes: WriteBatcher<BatchedWrite, WriteOutcome>;
+  readonly #refusedTableIds = new Set<number>();
 
   /** Without `large` no read waits for memory. */
   constructor(handle: NodeHandle, clock: Pick<Clock, "soon">, large?: LargeReplies) {
@@ -160,6 +165,7 @@ export class DynamoDbExecutor {
     return this.#whenAdmitted(proposal, () =>
       this.#writes.add(caller, [{ write, sizeBytes }]).then(([outcome]) => {
         if (outcome instanceof TableError) {
+          this.#noteRefusal(outcome);
           throw outcome;
         }
         return outcome === "postponed" ? this.write(caller, write) : (outcome ?? []);
@@ -181,6 +187,20 @@ export class DynamoDbExecutor {
     return this.#whenAdmitted(proposal, () => this.#execute(caller, operation, request));
   }
 
+  /** Whether this member has lately refused a request because that table was not ready. */
+  hasRefused(tableId: number): boolean {
+    return this.#refusedTableIds.has(tableId);
+  }
+
+  #noteRefusal(error: Error): void {
+    if (error instanceof TableNotReady) {
+      if (this.#refusedTableIds.size >= refusedTablesMax) {
+        this.#refusedTableIds.clear();
+      }
+      this.#refusedTableIds.add(error.tableId);
+    }
+  }
+
   #read<T>(
     caller: Caller,
     tableNames: readonly string[],
@@ -194,6 +214,7 @@ export class DynamoDbExecutor {
         return read(data, nowMs);
       } catch (error) {
         if (error instanceof TableError || error instanceof DynamoDbError) {
+          this.#noteRefusal(error);
           return new RefusedRead(error);
         }
         throw error;

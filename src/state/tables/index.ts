@@ -6,8 +6,7 @@
 //
 // Read items/records.ts first (what is stored), then catalog/schema.ts and maintenance/job.ts.
 
-export * from "./catalog/catalog.ts";
-export * from "./catalog/schema.ts";
+export * from "./catalog/index.ts";
 export * from "./expressions/index.ts";
 export * from "./items/index.ts";
 export * from "./maintenance/index.ts";

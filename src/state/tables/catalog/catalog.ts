@@ -63,11 +63,25 @@ export function findTableById(reader: DataReader, id: number): TableSchema | und
   return name && findTable(reader, fromUtf8(name));
 }
 
-/** For operations on items, to which a table does not exist while it is being restored. */
+/** To the client it is as if there were no such table. */
+export class TableNotReady extends TableError {
+  readonly tableId: number;
+
+  constructor(tableId: number) {
+    const { type, message } = resourceNotFound();
+    super(type, message);
+    this.tableId = tableId;
+  }
+}
+
+/** For operations on items, to which a table does not exist while it is created or deleted. */
 export function usableTable(reader: DataReader, name: string): TableSchema {
   const table = findTable(reader, name);
-  if (table === undefined || table.restore?.isInProgress === true) {
+  if (table === undefined || table.transition === "DELETING") {
     throw resourceNotFound();
+  }
+  if (table.transition === "CREATING" || table.restore?.isInProgress === true) {
+    throw new TableNotReady(table.id);
   }
   return table;
 }

@@ -31,12 +31,14 @@ export interface Throughput {
   readonly writeUnits: number;
 }
 
+export type PartialThroughput = { readonly [Units in keyof Throughput]?: number | undefined };
+
 /** Stored and reported, without any effect: nothing is throttled. */
 export interface CapacitySettings {
   /** Absent while the table is billed by request. */
   readonly provisioned?: Throughput | undefined;
-  readonly onDemand?: Partial<Throughput> | undefined;
-  readonly warm?: Partial<Throughput> | undefined;
+  readonly onDemand?: PartialThroughput | undefined;
+  readonly warm?: PartialThroughput | undefined;
 }
 
 interface IndexBase {
@@ -106,12 +108,10 @@ export interface TableSettings {
   readonly payPerRequestSinceMs?: number | undefined;
 }
 
-/** A state that AWS passes through after a change. */
-export interface Transition {
-  readonly status: "CREATING" | "UPDATING";
-  /** By the clock of the data store. */
-  readonly untilMs: number;
-}
+/** A state that lasts for a moment after a change (transitions.ts). */
+export type Transition = "CREATING" | "UPDATING" | "DELETING";
+
+export type TableStatus = Transition | "ACTIVE";
 
 export interface TableSchema extends KeySchema {
   /** Names its records. It is never used again. */
@@ -165,4 +165,12 @@ export function withIndex(table: TableSchema, index: Index): TableSchema {
   const replace = <T extends Index>(list: readonly T[]): T[] =>
     list.map((old) => (old.id === index.id ? (index as T) : old));
   return { ...table, indexes: replace(table.indexes), vectorIndexes: replace(table.vectorIndexes) };
+}
+
+export function statusOf({ transition, restore, vectorIndexes }: TableSchema): TableStatus {
+  if (restore?.isInProgress === true) {
+    return "CREATING";
+  }
+  const isAllocating = vectorIndexes.some(({ state }) => state === "allocating");
+  return transition ?? (isAllocating ? "UPDATING" : "ACTIVE");
 }

@@ -48,6 +48,7 @@ export const jobKinds = {
   trimHistory: 7,
   copy: 8,
   dropBackup: 9,
+  endTransition: 10,
 } as const;
 
 export type JobKind = keyof typeof jobKinds;

@@ -1,6 +1,11 @@
 // Takes one step of each background job that is due, in an entry of the leader's maintenance.
 
 import { must } from "../../../base/index.ts";
+import { endTransition } from "../catalog/transitions.ts";
+import { expireTokens } from "../items/tokens.ts";
+import { buildIndex } from "./build-index.ts";
+import { dropRecords } from "./drop-records.ts";
+import { expireItems, indexExpiry } from "./expire-items.ts";
 import { continueJob, dueJobs, findJob, type JobName } from "./job-queue.ts";
 import type { JobKind, JobStep, Now, TableTransaction } from "./job.ts";
 
@@ -10,7 +15,14 @@ interface JobDefinition {
   readonly removes: boolean;
 }
 
-const definitions: Readonly<Partial<Record<JobKind, JobDefinition>>> = {};
+const definitions: Readonly<Partial<Record<JobKind, JobDefinition>>> = {
+  endTransition: { step: endTransition, removes: false },
+  buildIndex: { step: buildIndex, removes: false },
+  dropRecords: { step: dropRecords, removes: true },
+  indexExpiry: { step: indexExpiry, removes: false },
+  expireItems: { step: expireItems, removes: true },
+  expireTokens: { step: expireTokens, removes: true },
+};
 
 /** A job whose step has failed by a fault waits this long, and keeps no other job waiting. */
 const retryMs = 10_000;
