@@ -3,9 +3,9 @@
 // Each rule is here once. A protocol describes its client and its operations, and translates a
 // refusal into its own words. This folder knows no wire format of clients.
 //
-// - Who asks: a token, a login with name and password, or a certificate (auth/). A protocol whose
-//   requests carry credentials calls `Admission.authenticate`. One whose connections log in keeps a
-//   `ConnectedClient`, which also applies protected mode.
+// - Who asks: a token, a login with name and password, an access key, or a certificate (auth/). A
+//   protocol whose requests carry credentials calls `Admission.authenticate`. One whose connections
+//   log in keeps a `ConnectedClient`, which also applies protected mode.
 // - How often: request-rates.ts, as a part of both.
 // - Permissions, the feature level that an operation needs, the quota, and waiting for space:
 //   operation-admission.ts. etcd's keys have a quota with an alarm instead (key-quota.ts).
@@ -23,6 +23,7 @@
 //
 // Limits: each member counts failed logins, remembered passwords and request rates for itself.
 
+export { AccessKeyLogin } from "./auth/access-key-login.ts";
 export { AclLogin } from "./auth/acl-login.ts";
 export { Callers } from "./auth/callers.ts";
 export type { Client } from "./auth/client.ts";

@@ -239,7 +239,8 @@ export class WriteBatcher<Command, Reply> {
 
   #entryFor(caller: Caller): Entry<Command, Reply> {
     const open = this.#open.get(caller.user);
-    if (open?.caller.authRevision === caller.authRevision) {
+    const { authRevision, accessKeyId } = caller;
+    if (open?.caller.authRevision === authRevision && open.caller.accessKeyId === accessKeyId) {
       return open;
     }
     this.#close(caller);

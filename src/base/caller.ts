@@ -5,6 +5,8 @@ export interface Caller {
   readonly user: string;
   /** 0 for nobody: no token, no certificate. */
   readonly authRevision: number;
+  /** The key that its request was signed with. It is not written to the log. */
+  readonly accessKeyId?: string;
 }
 
 /** An anonymous caller. */

@@ -87,6 +87,8 @@ export const errorTable = {
   invalidAuthToken: row(s.unauthenticated, "invalid auth token"),
   invalidAuthManagement: row(s.invalidArgument, "invalid auth management"),
   authOldRevision: row(s.invalidArgument, "revision of auth store is old"),
+  accessKeyNotFound: row(s.failedPrecondition, "access key not found"),
+  tooManyAccessKeys: row(s.failedPrecondition, "user has too many access keys"),
   noPasswordUser: {
     status: s.unknown,
     text: "auth: authentication failed, password was given for no password user",

@@ -28,6 +28,7 @@ function method<Q, A>(path: string, request: Codec<Q>, reply: Codec<A>) {
 const kv = "/etcdserverpb.KV";
 const lease = "/etcdserverpb.Lease";
 const maintenance = "/etcdserverpb.Maintenance";
+const accessKeys = "/quoratepb.AccessKeys";
 const election = "/v3electionpb.Election";
 
 /** The unary calls that are served. */
@@ -77,6 +78,21 @@ export const unaryMethods = {
   defragment: method(`${maintenance}/Defragment`, wire.DefragmentRequest, wire.DefragmentResponse),
   downgrade: method(`${maintenance}/Downgrade`, wire.DowngradeRequest, wire.DowngradeResponse),
   moveLeader: method(`${maintenance}/MoveLeader`, wire.MoveLeaderRequest, wire.MoveLeaderResponse),
+  accessKeyCreate: method(
+    `${accessKeys}/AccessKeyCreate`,
+    wire.AccessKeyCreateRequest,
+    wire.AccessKeyCreateResponse,
+  ),
+  accessKeyList: method(
+    `${accessKeys}/AccessKeyList`,
+    wire.AccessKeyListRequest,
+    wire.AccessKeyListResponse,
+  ),
+  accessKeyDelete: method(
+    `${accessKeys}/AccessKeyDelete`,
+    wire.AccessKeyDeleteRequest,
+    wire.AccessKeyDeleteResponse,
+  ),
   lock: method("/v3lockpb.Lock/Lock", wire.LockRequest, wire.LockResponse),
   unlock: method("/v3lockpb.Lock/Unlock", wire.UnlockRequest, wire.UnlockResponse),
   campaign: method(`${election}/Campaign`, wire.CampaignRequest, wire.CampaignResponse),

@@ -4,6 +4,7 @@
 
 import { describe, expect, test } from "vitest";
 import { rpcPath, rpcTable } from "../../src/protocols/etcd/index.ts";
+import { accessKeyCases } from "./rpcs/access-keys.ts";
 import { authCases } from "./rpcs/auth.ts";
 import { clusterMaintenanceCases } from "./rpcs/cluster-maintenance.ts";
 import { kvCases } from "./rpcs/kv.ts";
@@ -17,6 +18,7 @@ const cases: RpcCases = {
   ...watchLeaseCases,
   ...clusterMaintenanceCases,
   ...authCases,
+  ...accessKeyCases,
   ...recipeCases,
 };
 const target = useTargets(["--bcrypt-cost=4"]);

@@ -1,5 +1,6 @@
 // The credentials and address behind a request.
 
+import type { AccessKeyLogin } from "./access-key-login.ts";
 import type { AclLogin } from "./acl-login.ts";
 import type { PasswordLogin } from "./password-login.ts";
 
@@ -9,8 +10,8 @@ export interface Client {
   readonly address: string;
   /** A token that came with the request. */
   readonly token?: string | undefined;
-  /** What `Logins.logIn` gave, where a client logs in once for its whole connection. */
-  readonly login?: AclLogin | PasswordLogin | undefined;
+  /** What `Logins.logIn` gave for a whole connection, or the key of a verified signature. */
+  readonly login?: AccessKeyLogin | AclLogin | PasswordLogin | undefined;
   /** Common name of its certificate, verified on the client's own connection. */
   readonly certificateName?: string | undefined;
 }

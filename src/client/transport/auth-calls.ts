@@ -1,6 +1,12 @@
-// The Auth service: users, roles, permissions, and authentication itself.
+// The services Auth and AccessKeys: users, roles, permissions, and authentication itself.
 
 import {
+  AccessKeyCreateRequest,
+  type AccessKeyCreateResponse,
+  AccessKeyDeleteRequest,
+  type AccessKeyDeleteResponse,
+  AccessKeyListRequest,
+  type AccessKeyListResponse,
   type AuthDisableResponse,
   type AuthEnableResponse,
   AuthRoleAddRequest,
@@ -168,6 +174,38 @@ export class AuthCalls {
     return this.channels.call(
       methods.roleRevokePermission,
       AuthRoleRevokePermissionRequest.create(request),
+      options,
+    );
+  }
+
+  /** A new key with which a user signs DynamoDB requests. Only this reply has its secret. */
+  accessKeyCreate(
+    request: Partial<AccessKeyCreateRequest>,
+    options: CallOptions = {},
+  ): Promise<AccessKeyCreateResponse> {
+    return this.channels.call(
+      methods.accessKeyCreate,
+      AccessKeyCreateRequest.create(request),
+      options,
+    );
+  }
+
+  /** The access keys of a user, or of all users. */
+  accessKeyList(
+    request: Partial<AccessKeyListRequest> = {},
+    options: CallOptions = {},
+  ): Promise<AccessKeyListResponse> {
+    return this.channels.call(methods.accessKeyList, AccessKeyListRequest.create(request), options);
+  }
+
+  /** All members refuse the key from then on. */
+  accessKeyDelete(
+    request: Partial<AccessKeyDeleteRequest>,
+    options: CallOptions = {},
+  ): Promise<AccessKeyDeleteResponse> {
+    return this.channels.call(
+      methods.accessKeyDelete,
+      AccessKeyDeleteRequest.create(request),
       options,
     );
   }

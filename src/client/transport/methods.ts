@@ -154,6 +154,24 @@ export const methods = {
     wire.AuthRoleRevokePermissionResponse,
     false,
   ),
+  accessKeyCreate: method(
+    "/quoratepb.AccessKeys/AccessKeyCreate",
+    wire.AccessKeyCreateRequest,
+    wire.AccessKeyCreateResponse,
+    false,
+  ),
+  accessKeyList: method(
+    "/quoratepb.AccessKeys/AccessKeyList",
+    wire.AccessKeyListRequest,
+    wire.AccessKeyListResponse,
+    true,
+  ),
+  accessKeyDelete: method(
+    "/quoratepb.AccessKeys/AccessKeyDelete",
+    wire.AccessKeyDeleteRequest,
+    wire.AccessKeyDeleteResponse,
+    false,
+  ),
   campaign: method(
     "/v3electionpb.Election/Campaign",
     wire.CampaignRequest,

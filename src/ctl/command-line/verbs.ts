@@ -64,6 +64,7 @@ export const families: Readonly<Record<string, string>> = {
   auth: "Authentication",
   user: "Users",
   role: "Roles",
+  "access-key": "Access keys for DynamoDB clients",
   check: "Load tests",
   certs: "Certificates for TLS",
   context: "Named contexts: clusters and how to reach them",

@@ -1,5 +1,6 @@
 // The list of verbs that etcdctl does not have, of those of etcdutl, and of make-mirror.
 
+import { accessKeyVerbs } from "./access/access-keys.ts";
 import { backupVerbs } from "./backup.ts";
 import { certificateVerbs } from "./access/certs.ts";
 import { contextVerbs } from "./context-verbs.ts";
@@ -25,4 +26,5 @@ export const ownVerbs: readonly Verb[] = [
   ...doctorVerbs,
   ...contextVerbs,
   ...certificateVerbs,
+  ...accessKeyVerbs,
 ];

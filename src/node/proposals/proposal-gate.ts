@@ -13,6 +13,8 @@ const requiredLevels: ReadonlyMap<CommandKind, number> = new Map<CommandKind, nu
   ["aclChange", release02Level],
   ["aclDeletion", release02Level],
   ["signOut", release03Level],
+  ["accessKeyCreate", release03Level],
+  ["accessKeyDelete", release03Level],
 ]);
 
 type Features = Pick<FeatureAgreement, "use">;

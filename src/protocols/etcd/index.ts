@@ -10,7 +10,7 @@
 // - range/: ranges that are too large to read at once.
 // - watch/: many watches on one stream.
 // - recipes/: the Lock and Election services.
-// - admin/: members, users, maintenance, health and reflection.
+// - admin/: members, users, access keys, maintenance, health and reflection.
 //
 // Rules:
 // - The state changes only through `propose`. A request that fails a check has changed nothing.
@@ -25,6 +25,7 @@
 import { grpcStatus, type GrpcStatus } from "../../base/index.ts";
 import type { GrpcServer, MethodHandler, Service } from "../../net/http2/index.ts";
 import { RpcError } from "../../net/http2/index.ts";
+import { accessKeyService } from "./admin/access-keys.ts";
 import { authService } from "./admin/auth.ts";
 import { clusterService } from "./admin/cluster.ts";
 import { ApiContext, type ApiOptions } from "./call/context.ts";
@@ -72,6 +73,7 @@ export function createApi(options: ApiOptions): Api {
     clusterService(api),
     maintenanceService(api),
     authService(api),
+    accessKeyService(api),
     lockService(api),
     electionService(api),
     health,

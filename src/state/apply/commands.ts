@@ -6,6 +6,8 @@
 import { toMemberId } from "../../base/index.ts";
 import type { AuthStore, Refusal } from "../auth/index.ts";
 import {
+  AccessKeyCreation,
+  AccessKeyDeleteRequest,
   AclChange,
   AclDeletion,
   AlarmRequest,
@@ -303,6 +305,12 @@ export const commands: Definitions = {
   ),
   userRevokeRole: authChange(25, "AuthUserRevokeRole", AuthUserRevokeRoleRequest, (auth, request) =>
     auth.revokeRole(request.name, request.role),
+  ),
+  accessKeyCreate: authChange(38, "AccessKeyCreate", AccessKeyCreation, (auth, { user, key }) =>
+    auth.addAccessKey(user, key),
+  ),
+  accessKeyDelete: authChange(39, "AccessKeyDelete", AccessKeyDeleteRequest, (auth, { id }) =>
+    auth.deleteAccessKey(id),
   ),
   roleAdd: authChange(26, "AuthRoleAdd", AuthRoleAddRequest, (auth, { name }) =>
     auth.addRole(name),

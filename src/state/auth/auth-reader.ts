@@ -1,6 +1,7 @@
 // The read-only interface to users and roles that front ends use.
 
 import type { Caller, ErrorCode } from "../../base/index.ts";
+import type { OwnedAccessKey } from "./access-keys.ts";
 import type { Role, User } from "./auth-records.ts";
 import type { Interval } from "./intervals.ts";
 
@@ -13,6 +14,7 @@ export interface AuthReader {
   readonly signedOut: ReadonlySet<string>;
   user(name: string): User | undefined;
   role(name: string): Role | undefined;
+  accessKey(id: string): OwnedAccessKey | undefined;
   userNames(): string[];
   roleNames(): string[];
   /**

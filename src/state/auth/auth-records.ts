@@ -13,7 +13,7 @@ import {
   utf8,
 } from "../../base/index.ts";
 import { AuthRecord, Role as WireRole, User as WireUser, UserExtension } from "../../wire/index.ts";
-import type { AclUser, Permission } from "../../wire/index.ts";
+import type { AccessKey, AclUser, Permission } from "../../wire/index.ts";
 
 export interface User {
   readonly name: string;
@@ -24,6 +24,8 @@ export interface User {
   readonly roles: readonly string[];
   /** Of a user for Redis clients alone, which has `noPassword` and no roles. */
   readonly acl?: AclUser;
+  /** Oldest first. */
+  readonly accessKeys?: readonly AccessKey[];
 }
 
 export interface Role {
@@ -68,14 +70,15 @@ export function encodeRole({ name, permissions }: Role): Uint8Array {
   return WireRole.encode({ name: utf8(name), keyPermission: permissions });
 }
 
-export function encodeUser({ name, passwordHash, noPassword, roles, acl }: User): Uint8Array {
-  const user = WireUser.encode({
+export function encodeUser(user: User): Uint8Array {
+  const { name, passwordHash, noPassword, roles, acl, accessKeys = [] } = user;
+  const encoded = WireUser.encode({
     name: utf8(name),
     password: passwordHash,
     roles,
     options: { noPassword },
   });
-  return concatBytes([user, UserExtension.encode({ acl })]);
+  return concatBytes([encoded, UserExtension.encode({ acl, accessKeys })]);
 }
 
 export function encodeAuth({ enabled, revision, signedOut }: AuthState): Uint8Array {
@@ -113,8 +116,8 @@ export function decodeUser(key: Uint8Array, value: Uint8Array): User {
     roles,
   };
   checkKey("a user", userKey(user.name), key);
-  const { acl } = parsed("a user", () => UserExtension.decode(value));
-  return acl === undefined ? user : { ...user, acl };
+  const { acl, accessKeys } = parsed("a user", () => UserExtension.decode(value));
+  return { ...user, ...(acl && { acl }), ...(accessKeys.length > 0 && { accessKeys }) };
 }
 
 export function decodeAuth(value: Uint8Array): AuthRecord {

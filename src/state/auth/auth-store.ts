@@ -1,17 +1,12 @@
 // AuthStore: users, roles, and whether authentication is on. It is replicated state. Changes and
 // their errors are etcd's (server/auth/store.go). A refused change changes nothing.
 
-import {
-  compareBytes,
-  copyBytes,
-  emptyBytes,
-  equalBytes,
-  isSystem,
-  utf8,
-} from "../../base/index.ts";
+import { compareBytes, copyBytes, emptyBytes, isSystem, utf8 } from "../../base/index.ts";
 import type { Caller, ErrorCode } from "../../base/index.ts";
 import type { BatchOperation, Row } from "../../storage/engine/engine.ts";
-import type { AclChange, Permission } from "../../wire/index.ts";
+import type { AccessKey, AclChange, Permission } from "../../wire/index.ts";
+import { accessKeysById, type OwnedAccessKey } from "./access-keys.ts";
+import { withAccessKey, withoutAccessKey } from "./access-keys.ts";
 import { type AclFault, changedAcl } from "./acl-changes.ts";
 import type { AuthReader, HasKeyIn, Refusal } from "./auth-reader.ts";
 import {
@@ -26,8 +21,9 @@ import {
   userKey,
 } from "./auth-records.ts";
 import type { Role, User } from "./auth-records.ts";
-import { covers, gapsOf, type Interval, intervalOf, isOpenEnd } from "./intervals.ts";
+import { covers, gapsOf, type Interval, intervalOf } from "./intervals.ts";
 import { type Permissions, permissionsOf, rootRole, rootUser } from "./permissions.ts";
+import { withoutPermission, withPermission } from "./role-changes.ts";
 import { SimpleTokens } from "./simple-tokens.ts";
 
 const authRevisionFirst = 1;
@@ -53,6 +49,7 @@ export class AuthStore implements AuthReader {
   readonly #loginRevisions = new Map<string, number>();
   readonly #dirtyUsers = new Set<string>();
   readonly #dirtyRoles = new Set<string>();
+  #accessKeys: ReadonlyMap<string, OwnedAccessKey> | undefined;
   #dirty = false;
   #enabled = false;
   #revision = authRevisionFirst;
@@ -73,6 +70,11 @@ export class AuthStore implements AuthReader {
     return this.#roles.get(name);
   }
 
+  accessKey(id: string): OwnedAccessKey | undefined {
+    this.#accessKeys ??= accessKeysById(this.#users.values());
+    return this.#accessKeys.get(id);
+  }
+
   userNames(): string[] {
     return sortedNames(this.#users.keys());
   }
@@ -82,11 +84,13 @@ export class AuthStore implements AuthReader {
   }
 
   renewed(caller: Caller): Caller {
-    const { user, authRevision } = caller;
+    const { user, authRevision, accessKeyId } = caller;
     const isRenewed =
       authRevision < this.#revision &&
-      authRevision >= (this.#loginRevisions.get(user) ?? this.#revision);
-    return isRenewed ? { user, authRevision: this.#revision } : caller;
+      (accessKeyId === undefined
+        ? authRevision >= (this.#loginRevisions.get(user) ?? this.#revision)
+        : this.accessKey(accessKeyId)?.user === user);
+    return isRenewed ? { ...caller, authRevision: this.#revision } : caller;
   }
 
   // Checks.
@@ -372,38 +376,38 @@ export class AuthStore implements AuthReader {
     return undefined;
   }
 
-  /** A permission on the same range is replaced. */
   grantPermission(roleName: string, permission: Permission | undefined): Refusal {
-    if (permission === undefined) {
-      return "permissionNotGiven";
-    }
-    const { permType, key, rangeEnd } = permission;
-    if (!isValidRange(key, rangeEnd)) {
-      return "invalidAuthManagement";
-    }
-    const role = this.#roles.get(roleName);
-    if (role === undefined) {
-      return "roleNotFound";
-    }
-    const others = role.permissions.filter((each) => !isOn(each, key, rangeEnd));
-    const granted = { permType, key: copyBytes(key), rangeEnd: copyBytes(rangeEnd) };
-    const permissions = [...others, granted].sort(
-      (a, b) => compareBytes(a.key, b.key) || compareBytes(a.rangeEnd, b.rangeEnd),
-    );
-    this.#putRole({ name: roleName, permissions });
-    return undefined;
+    return this.#changeRole(withPermission(this.#roles.get(roleName), permission));
   }
 
   revokePermission(roleName: string, key: Uint8Array, rangeEnd: Uint8Array): Refusal {
-    const role = this.#roles.get(roleName);
-    if (role === undefined) {
-      return "roleNotFound";
+    return this.#changeRole(withoutPermission(this.#roles.get(roleName), key, rangeEnd));
+  }
+
+  addAccessKey(userName: string, key: AccessKey | undefined): Refusal {
+    return key === undefined || this.accessKey(key.id) !== undefined
+      ? "invalidAuthManagement"
+      : this.#changeUser(withAccessKey(this.#users.get(userName), key));
+  }
+
+  deleteAccessKey(id: string): Refusal {
+    const key = this.accessKey(id);
+    return this.#changeUser(withoutAccessKey(key && this.#users.get(key.user), id));
+  }
+
+  #changeUser(user: User | ErrorCode): Refusal {
+    if (typeof user === "string") {
+      return user;
     }
-    const permissions = role.permissions.filter((each) => !isOn(each, key, rangeEnd));
-    if (permissions.length === role.permissions.length) {
-      return "permissionNotGranted";
+    this.#putUser(user);
+    return undefined;
+  }
+
+  #changeRole(role: Role | ErrorCode): Refusal {
+    if (typeof role === "string") {
+      return role;
     }
-    this.#putRole({ name: roleName, permissions });
+    this.#putRole(role);
     return undefined;
   }
 
@@ -430,6 +434,7 @@ export class AuthStore implements AuthReader {
     this.#revision++;
     this.#dirty = true;
     this.#permissions.clear();
+    this.#accessKeys = undefined;
   }
 
   // Records.
@@ -451,6 +456,7 @@ export class AuthStore implements AuthReader {
       this.#users.set(user.name, user);
       this.#loginRevisions.set(user.name, this.#revision);
     }
+    this.#accessKeys = undefined;
   }
 
   loadRoles(rows: readonly Row[]): void {
@@ -483,16 +489,4 @@ export class AuthStore implements AuthReader {
 
 function written(key: Uint8Array, value: Uint8Array | undefined): BatchOperation {
   return value === undefined ? { kind: "delete", key } : { kind: "put", key, value };
-}
-
-function isOn(permission: Permission, key: Uint8Array, rangeEnd: Uint8Array): boolean {
-  return equalBytes(permission.key, key) && equalBytes(permission.rangeEnd, rangeEnd);
-}
-
-/** A key, a range that ends after it begins, or everything from a key on. */
-function isValidRange(key: Uint8Array, rangeEnd: Uint8Array): boolean {
-  if (key.length === 0) {
-    return false;
-  }
-  return rangeEnd.length === 0 || isOpenEnd(rangeEnd) || compareBytes(key, rangeEnd) < 0;
 }

@@ -16,6 +16,7 @@
 //   an unknown kind.
 // - Password hashes leave this folder only for comparison and are never printed. Those of ACL
 //   users are shown by Redis' ACL LIST and GETUSER (docs/architecture/state.md).
+// - The secrets of access keys (access-keys.ts) leave it only to verify signatures.
 //
 // Limits: a put with a lease checks the permissions to every key of that lease. A member that
 // restarts or receives a snapshot has forgotten its simple tokens; clients log in again.

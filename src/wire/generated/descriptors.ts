@@ -4,126 +4,521 @@ import type { EnumDescriptor, MessageDescriptor, MethodDescriptor } from "../des
 
 /** Every message by full name. */
 export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
-  "authpb.UserAddOptions": {
-    module: "auth",
+  "quoratepb.AccessKeyCreateRequest": {
+    module: "access_keys",
     fields: [
-      { number: 1, name: "no_password", jsonName: "noPassword", property: "noPassword", type: "bool", repeated: false },
+      { number: 1, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
     ],
   },
-  "authpb.User": {
-    module: "auth",
+  "quoratepb.AccessKeyCreateResponse": {
+    module: "access_keys",
     fields: [
-      { number: 1, name: "name", jsonName: "name", property: "name", type: "bytes", repeated: false },
-      { number: 2, name: "password", jsonName: "password", property: "password", type: "bytes", repeated: false },
-      { number: 3, name: "roles", jsonName: "roles", property: "roles", type: "string", repeated: true },
-      { number: 4, name: "options", jsonName: "options", property: "options", type: "authpb.UserAddOptions", repeated: false },
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+      { number: 2, name: "id", jsonName: "id", property: "id", type: "string", repeated: false },
+      { number: 3, name: "secret", jsonName: "secret", property: "secret", type: "string", repeated: false },
     ],
   },
-  "authpb.Permission": {
-    module: "auth",
+  "quoratepb.AccessKeyListRequest": {
+    module: "access_keys",
     fields: [
-      { number: 1, name: "permType", jsonName: "permType", property: "permType", type: "authpb.Permission.Type", repeated: false },
+      { number: 1, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+    ],
+  },
+  "quoratepb.AccessKeyListResponse": {
+    module: "access_keys",
+    fields: [
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+      { number: 2, name: "keys", jsonName: "keys", property: "keys", type: "quoratepb.AccessKeyDescription", repeated: true },
+    ],
+  },
+  "quoratepb.AccessKeyDescription": {
+    module: "access_keys",
+    fields: [
+      { number: 1, name: "id", jsonName: "id", property: "id", type: "string", repeated: false },
+      { number: 2, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+      { number: 3, name: "created_ms", jsonName: "createdMs", property: "createdMs", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.AccessKeyDeleteRequest": {
+    module: "access_keys",
+    fields: [
+      { number: 1, name: "id", jsonName: "id", property: "id", type: "string", repeated: false },
+    ],
+  },
+  "quoratepb.AccessKeyDeleteResponse": {
+    module: "access_keys",
+    fields: [
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+    ],
+  },
+  "quoratepb.Command": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "origin", jsonName: "origin", property: "origin", type: "fixed64", repeated: false },
+      { number: 2, name: "sequence", jsonName: "sequence", property: "sequence", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+      { number: 4, name: "auth_revision", jsonName: "authRevision", property: "authRevision", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "last_term", jsonName: "lastTerm", property: "lastTerm", type: "uint64", repeated: false, asNumber: true },
+      { number: 6, name: "taken", jsonName: "taken", property: "taken", type: "uint32", repeated: false },
+      { number: 8, name: "put", jsonName: "put", property: "put", type: "etcdserverpb.PutRequest", repeated: false, oneof: "body" },
+      { number: 9, name: "delete_range", jsonName: "deleteRange", property: "deleteRange", type: "etcdserverpb.DeleteRangeRequest", repeated: false, oneof: "body" },
+      { number: 10, name: "txn", jsonName: "txn", property: "txn", type: "etcdserverpb.TxnRequest", repeated: false, oneof: "body" },
+      { number: 11, name: "compaction", jsonName: "compaction", property: "compaction", type: "etcdserverpb.CompactionRequest", repeated: false, oneof: "body" },
+      { number: 12, name: "lease_grant", jsonName: "leaseGrant", property: "leaseGrant", type: "etcdserverpb.LeaseGrantRequest", repeated: false, oneof: "body" },
+      { number: 13, name: "lease_revoke", jsonName: "leaseRevoke", property: "leaseRevoke", type: "etcdserverpb.LeaseRevokeRequest", repeated: false, oneof: "body" },
+      { number: 14, name: "lease_checkpoint", jsonName: "leaseCheckpoint", property: "leaseCheckpoint", type: "quoratepb.LeaseCheckpoints", repeated: false, oneof: "body" },
+      { number: 15, name: "lease_expiry", jsonName: "leaseExpiry", property: "leaseExpiry", type: "quoratepb.LeaseExpiry", repeated: false, oneof: "body" },
+      { number: 16, name: "alarm", jsonName: "alarm", property: "alarm", type: "etcdserverpb.AlarmRequest", repeated: false, oneof: "body" },
+      { number: 17, name: "member_attributes", jsonName: "memberAttributes", property: "memberAttributes", type: "quoratepb.MemberAttributes", repeated: false, oneof: "body" },
+      { number: 18, name: "auth_enable", jsonName: "authEnable", property: "authEnable", type: "etcdserverpb.AuthEnableRequest", repeated: false, oneof: "body" },
+      { number: 19, name: "auth_disable", jsonName: "authDisable", property: "authDisable", type: "etcdserverpb.AuthDisableRequest", repeated: false, oneof: "body" },
+      { number: 20, name: "token_issue", jsonName: "tokenIssue", property: "tokenIssue", type: "quoratepb.TokenIssue", repeated: false, oneof: "body" },
+      { number: 21, name: "user_add", jsonName: "userAdd", property: "userAdd", type: "quoratepb.UserCreation", repeated: false, oneof: "body" },
+      { number: 22, name: "user_delete", jsonName: "userDelete", property: "userDelete", type: "etcdserverpb.AuthUserDeleteRequest", repeated: false, oneof: "body" },
+      { number: 23, name: "user_change_password", jsonName: "userChangePassword", property: "userChangePassword", type: "quoratepb.PasswordChange", repeated: false, oneof: "body" },
+      { number: 24, name: "user_grant_role", jsonName: "userGrantRole", property: "userGrantRole", type: "etcdserverpb.AuthUserGrantRoleRequest", repeated: false, oneof: "body" },
+      { number: 25, name: "user_revoke_role", jsonName: "userRevokeRole", property: "userRevokeRole", type: "etcdserverpb.AuthUserRevokeRoleRequest", repeated: false, oneof: "body" },
+      { number: 26, name: "role_add", jsonName: "roleAdd", property: "roleAdd", type: "etcdserverpb.AuthRoleAddRequest", repeated: false, oneof: "body" },
+      { number: 27, name: "role_delete", jsonName: "roleDelete", property: "roleDelete", type: "etcdserverpb.AuthRoleDeleteRequest", repeated: false, oneof: "body" },
+      { number: 28, name: "role_grant_permission", jsonName: "roleGrantPermission", property: "roleGrantPermission", type: "etcdserverpb.AuthRoleGrantPermissionRequest", repeated: false, oneof: "body" },
+      { number: 29, name: "role_revoke_permission", jsonName: "roleRevokePermission", property: "roleRevokePermission", type: "etcdserverpb.AuthRoleRevokePermissionRequest", repeated: false, oneof: "body" },
+      { number: 30, name: "operation", jsonName: "operation", property: "operation", type: "quoratepb.OperationCall", repeated: false, oneof: "body" },
+      { number: 31, name: "feature_level", jsonName: "featureLevel", property: "featureLevel", type: "quoratepb.FeatureLevelRecord", repeated: false, oneof: "body" },
+      { number: 32, name: "data_maintenance", jsonName: "dataMaintenance", property: "dataMaintenance", type: "quoratepb.DataMaintenance", repeated: false, oneof: "body" },
+      { number: 33, name: "data_settings", jsonName: "dataSettings", property: "dataSettings", type: "quoratepb.DataSettings", repeated: false, oneof: "body" },
+      { number: 34, name: "acl_change", jsonName: "aclChange", property: "aclChange", type: "quoratepb.AclChange", repeated: false, oneof: "body" },
+      { number: 35, name: "acl_deletion", jsonName: "aclDeletion", property: "aclDeletion", type: "quoratepb.AclDeletion", repeated: false, oneof: "body" },
+      { number: 36, name: "revision_bump", jsonName: "revisionBump", property: "revisionBump", type: "quoratepb.RevisionBump", repeated: false, oneof: "body" },
+      { number: 37, name: "sign_out", jsonName: "signOut", property: "signOut", type: "quoratepb.SignOut", repeated: false, oneof: "body" },
+      { number: 38, name: "access_key_create", jsonName: "accessKeyCreate", property: "accessKeyCreate", type: "quoratepb.AccessKeyCreation", repeated: false, oneof: "body" },
+      { number: 39, name: "access_key_delete", jsonName: "accessKeyDelete", property: "accessKeyDelete", type: "quoratepb.AccessKeyDeleteRequest", repeated: false, oneof: "body" },
+    ],
+  },
+  "quoratepb.DataMaintenance": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "clock_ms", jsonName: "clockMs", property: "clockMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "expired_max", jsonName: "expiredMax", property: "expiredMax", type: "uint32", repeated: false },
+      { number: 4, name: "swept_max", jsonName: "sweptMax", property: "sweptMax", type: "uint32", repeated: false },
+      { number: 5, name: "compact", jsonName: "compact", property: "compact", type: "bool", repeated: false },
+      { number: 6, name: "evicted", jsonName: "evicted", property: "evicted", type: "bytes", repeated: true },
+      { number: 7, name: "evicted_revision", jsonName: "evictedRevision", property: "evictedRevision", type: "uint64", repeated: false, asNumber: true },
+      { number: 8, name: "is_wall_time", jsonName: "isWallTime", property: "isWallTime", type: "bool", repeated: false },
+      { number: 9, name: "earliest_ms", jsonName: "earliestMs", property: "earliestMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 10, name: "latest_ms", jsonName: "latestMs", property: "latestMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 11, name: "table_jobs_max", jsonName: "tableJobsMax", property: "tableJobsMax", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.TimeAnswer": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "data_clock_microseconds", jsonName: "dataClockMicroseconds", property: "dataClockMicroseconds", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "time_source", jsonName: "timeSource", property: "timeSource", type: "quoratepb.TimeSource", repeated: false },
+    ],
+  },
+  "quoratepb.TimeSource": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "clock_ms", jsonName: "clockMs", property: "clockMs", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.DataSettings": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "eviction_policy", jsonName: "evictionPolicy", property: "evictionPolicy", type: "uint32", repeated: false },
+      { number: 2, name: "has_max_bytes", jsonName: "hasMaxBytes", property: "hasMaxBytes", type: "bool", repeated: false },
+      { number: 3, name: "max_bytes", jsonName: "maxBytes", property: "maxBytes", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.RedisTransaction": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "commands", jsonName: "commands", property: "commands", type: "quoratepb.RedisCommand", repeated: true },
+      { number: 2, name: "watched", jsonName: "watched", property: "watched", type: "quoratepb.RedisWatchedKey", repeated: true },
+      { number: 3, name: "seed", jsonName: "seed", property: "seed", type: "uint32", repeated: false },
+      { number: 4, name: "messages", jsonName: "messages", property: "messages", type: "quoratepb.RedisMessage", repeated: true },
+      { number: 5, name: "is_full", jsonName: "isFull", property: "isFull", type: "bool", repeated: false },
+      { number: 6, name: "waiters", jsonName: "waiters", property: "waiters", type: "quoratepb.RedisWaiter", repeated: true },
+      { number: 7, name: "left", jsonName: "left", property: "left", type: "quoratepb.RedisPlace", repeated: true },
+      { number: 8, name: "passed", jsonName: "passed", property: "passed", type: "quoratepb.RedisPlace", repeated: true },
+      { number: 9, name: "is_pipeline", jsonName: "isPipeline", property: "isPipeline", type: "bool", repeated: false },
+      { number: 10, name: "may_end_early", jsonName: "mayEndEarly", property: "mayEndEarly", type: "bool", repeated: false },
+      { number: 11, name: "stream_node_entries", jsonName: "streamNodeEntries", property: "streamNodeEntries", type: "uint32", repeated: false },
+      { number: 12, name: "lacks_followers", jsonName: "lacksFollowers", property: "lacksFollowers", type: "bool", repeated: false },
+      { number: 13, name: "joined", jsonName: "joined", property: "joined", type: "uint32", repeated: true },
+      { number: 14, name: "receivers", jsonName: "receivers", property: "receivers", type: "quoratepb.RedisReceivers", repeated: true },
+      { number: 15, name: "acl_rules", jsonName: "aclRules", property: "aclRules", type: "bytes", repeated: false },
+      { number: 16, name: "answers", jsonName: "answers", property: "answers", type: "quoratepb.RedisAnswer", repeated: true },
+      { number: 17, name: "may_query", jsonName: "mayQuery", property: "mayQuery", type: "bool", repeated: false },
+      { number: 18, name: "counted_words", jsonName: "countedWords", property: "countedWords", type: "uint32", repeated: false },
+      { number: 19, name: "stream_node_bytes", jsonName: "streamNodeBytes", property: "streamNodeBytes", type: "uint32", repeated: false },
+      { number: 20, name: "pause_number", jsonName: "pauseNumber", property: "pauseNumber", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.RedisAnswer": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "string", repeated: false },
+      { number: 2, name: "subject", jsonName: "subject", property: "subject", type: "bytes", repeated: false },
+      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
+      { number: 4, name: "texts", jsonName: "texts", property: "texts", type: "bytes", repeated: true },
+    ],
+  },
+  "quoratepb.RedisReceivers": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "channel", jsonName: "channel", property: "channel", type: "bytes", repeated: false },
+      { number: 2, name: "is_sharded", jsonName: "isSharded", property: "isSharded", type: "bool", repeated: false },
+      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.RedisCommand": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "database_index", jsonName: "databaseIndex", property: "databaseIndex", type: "uint32", repeated: false },
+      { number: 2, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 3, name: "args", jsonName: "args", property: "args", type: "bytes", repeated: true },
+    ],
+  },
+  "quoratepb.RedisWaiter": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "command_index", jsonName: "commandIndex", property: "commandIndex", type: "uint32", repeated: false },
+      { number: 2, name: "member", jsonName: "member", property: "member", type: "string", repeated: false },
+      { number: 3, name: "ticket", jsonName: "ticket", property: "ticket", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.RedisPlace": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "database_index", jsonName: "databaseIndex", property: "databaseIndex", type: "uint32", repeated: false },
       { number: 2, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
-      { number: 3, name: "range_end", jsonName: "rangeEnd", property: "rangeEnd", type: "bytes", repeated: false },
+      { number: 3, name: "purpose", jsonName: "purpose", property: "purpose", type: "string", repeated: false },
+      { number: 4, name: "member", jsonName: "member", property: "member", type: "string", repeated: false },
+      { number: 5, name: "ticket", jsonName: "ticket", property: "ticket", type: "uint64", repeated: false, asNumber: true },
     ],
   },
-  "authpb.Role": {
-    module: "auth",
+  "quoratepb.RedisSubscribers": {
+    module: "storage",
     fields: [
-      { number: 1, name: "name", jsonName: "name", property: "name", type: "bytes", repeated: false },
-      { number: 2, name: "keyPermission", jsonName: "keyPermission", property: "keyPermission", type: "authpb.Permission", repeated: true },
+      { number: 1, name: "member", jsonName: "member", property: "member", type: "fixed64", repeated: false },
+      { number: 2, name: "sequence", jsonName: "sequence", property: "sequence", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "previous", jsonName: "previous", property: "previous", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "counts", jsonName: "counts", property: "counts", type: "quoratepb.RedisSubscriberCount", repeated: true },
     ],
   },
-  "grpc.health.v1.HealthCheckRequest": {
-    module: "health",
+  "quoratepb.RedisSubscriberCount": {
+    module: "storage",
     fields: [
-      { number: 1, name: "service", jsonName: "service", property: "service", type: "string", repeated: false },
+      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "uint32", repeated: false },
+      { number: 2, name: "name", jsonName: "name", property: "name", type: "bytes", repeated: false },
+      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
     ],
   },
-  "grpc.health.v1.HealthCheckResponse": {
-    module: "health",
+  "quoratepb.RedisWatchedKey": {
+    module: "storage",
     fields: [
-      { number: 1, name: "status", jsonName: "status", property: "status", type: "grpc.health.v1.HealthCheckResponse.ServingStatus", repeated: false },
+      { number: 1, name: "database_index", jsonName: "databaseIndex", property: "databaseIndex", type: "uint32", repeated: false },
+      { number: 2, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
+      { number: 3, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "missing_until", jsonName: "missingUntil", property: "missingUntil", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "space_mark", jsonName: "spaceMark", property: "spaceMark", type: "uint64", repeated: false, asNumber: true },
     ],
   },
-  "grpc.reflection.v1.ServerReflectionRequest": {
-    module: "reflection",
+  "quoratepb.RedisMessage": {
+    module: "storage",
     fields: [
-      { number: 1, name: "host", jsonName: "host", property: "host", type: "string", repeated: false },
-      { number: 3, name: "file_by_filename", jsonName: "fileByFilename", property: "fileByFilename", type: "string", repeated: false, oneof: "messageRequest" },
-      { number: 4, name: "file_containing_symbol", jsonName: "fileContainingSymbol", property: "fileContainingSymbol", type: "string", repeated: false, oneof: "messageRequest" },
-      { number: 5, name: "file_containing_extension", jsonName: "fileContainingExtension", property: "fileContainingExtension", type: "grpc.reflection.v1.ExtensionRequest", repeated: false, oneof: "messageRequest" },
-      { number: 6, name: "all_extension_numbers_of_type", jsonName: "allExtensionNumbersOfType", property: "allExtensionNumbersOfType", type: "string", repeated: false, oneof: "messageRequest" },
-      { number: 7, name: "list_services", jsonName: "listServices", property: "listServices", type: "string", repeated: false, oneof: "messageRequest" },
+      { number: 1, name: "channel", jsonName: "channel", property: "channel", type: "bytes", repeated: false },
+      { number: 2, name: "text", jsonName: "text", property: "text", type: "bytes", repeated: false },
+      { number: 3, name: "is_sharded", jsonName: "isSharded", property: "isSharded", type: "bool", repeated: false },
     ],
   },
-  "grpc.reflection.v1.ExtensionRequest": {
-    module: "reflection",
+  "quoratepb.RedisLibrary": {
+    module: "storage",
     fields: [
-      { number: 1, name: "containing_type", jsonName: "containingType", property: "containingType", type: "string", repeated: false },
-      { number: 2, name: "extension_number", jsonName: "extensionNumber", property: "extensionNumber", type: "int32", repeated: false },
+      { number: 1, name: "code", jsonName: "code", property: "code", type: "bytes", repeated: false },
+      { number: 2, name: "functions", jsonName: "functions", property: "functions", type: "string", repeated: true },
     ],
   },
-  "grpc.reflection.v1.ServerReflectionResponse": {
-    module: "reflection",
-    fields: [
-      { number: 1, name: "valid_host", jsonName: "validHost", property: "validHost", type: "string", repeated: false },
-      { number: 2, name: "original_request", jsonName: "originalRequest", property: "originalRequest", type: "grpc.reflection.v1.ServerReflectionRequest", repeated: false },
-      { number: 4, name: "file_descriptor_response", jsonName: "fileDescriptorResponse", property: "fileDescriptorResponse", type: "grpc.reflection.v1.FileDescriptorResponse", repeated: false, oneof: "messageResponse" },
-      { number: 5, name: "all_extension_numbers_response", jsonName: "allExtensionNumbersResponse", property: "allExtensionNumbersResponse", type: "grpc.reflection.v1.ExtensionNumberResponse", repeated: false, oneof: "messageResponse" },
-      { number: 6, name: "list_services_response", jsonName: "listServicesResponse", property: "listServicesResponse", type: "grpc.reflection.v1.ListServiceResponse", repeated: false, oneof: "messageResponse" },
-      { number: 7, name: "error_response", jsonName: "errorResponse", property: "errorResponse", type: "grpc.reflection.v1.ErrorResponse", repeated: false, oneof: "messageResponse" },
-    ],
-  },
-  "grpc.reflection.v1.FileDescriptorResponse": {
-    module: "reflection",
-    fields: [
-      { number: 1, name: "file_descriptor_proto", jsonName: "fileDescriptorProto", property: "fileDescriptorProto", type: "bytes", repeated: true },
-    ],
-  },
-  "grpc.reflection.v1.ExtensionNumberResponse": {
-    module: "reflection",
-    fields: [
-      { number: 1, name: "base_type_name", jsonName: "baseTypeName", property: "baseTypeName", type: "string", repeated: false },
-      { number: 2, name: "extension_number", jsonName: "extensionNumber", property: "extensionNumber", type: "int32", repeated: true },
-    ],
-  },
-  "grpc.reflection.v1.ListServiceResponse": {
-    module: "reflection",
-    fields: [
-      { number: 1, name: "service", jsonName: "service", property: "service", type: "grpc.reflection.v1.ServiceResponse", repeated: true },
-    ],
-  },
-  "grpc.reflection.v1.ServiceResponse": {
-    module: "reflection",
+  "quoratepb.RedisFunction": {
+    module: "storage",
     fields: [
       { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 2, name: "description", jsonName: "description", property: "description", type: "bytes", repeated: true },
+      { number: 3, name: "flags", jsonName: "flags", property: "flags", type: "string", repeated: true },
+      { number: 4, name: "library", jsonName: "library", property: "library", type: "string", repeated: false },
+      { number: 5, name: "sha1", jsonName: "sha1", property: "sha1", type: "string", repeated: false },
     ],
   },
-  "grpc.reflection.v1.ErrorResponse": {
-    module: "reflection",
+  "quoratepb.MemcachedTransaction": {
+    module: "storage",
     fields: [
-      { number: 1, name: "error_code", jsonName: "errorCode", property: "errorCode", type: "int32", repeated: false },
-      { number: 2, name: "error_message", jsonName: "errorMessage", property: "errorMessage", type: "string", repeated: false },
+      { number: 1, name: "commands", jsonName: "commands", property: "commands", type: "quoratepb.MemcachedCommand", repeated: true },
     ],
   },
-  "mvccpb.KeyValue": {
-    module: "kv",
+  "quoratepb.MemcachedCommand": {
+    module: "storage",
     fields: [
-      { number: 1, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
-      { number: 2, name: "create_revision", jsonName: "createRevision", property: "createRevision", type: "int64", repeated: false, asNumber: true },
-      { number: 3, name: "mod_revision", jsonName: "modRevision", property: "modRevision", type: "int64", repeated: false, asNumber: true },
-      { number: 4, name: "version", jsonName: "version", property: "version", type: "int64", repeated: false, asNumber: true },
-      { number: 5, name: "value", jsonName: "value", property: "value", type: "bytes", repeated: false },
-      { number: 6, name: "lease", jsonName: "lease", property: "lease", type: "int64", repeated: false },
+      { number: 1, name: "action", jsonName: "action", property: "action", type: "quoratepb.MemcachedCommand.Action", repeated: false },
+      { number: 2, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
+      { number: 3, name: "value", jsonName: "value", property: "value", type: "bytes", repeated: false },
+      { number: 4, name: "flags", jsonName: "flags", property: "flags", type: "uint32", repeated: false },
+      { number: 5, name: "expiry_seconds", jsonName: "expirySeconds", property: "expirySeconds", type: "int64", repeated: false, asNumber: true },
+      { number: 6, name: "changes_expiry", jsonName: "changesExpiry", property: "changesExpiry", type: "bool", repeated: false },
+      { number: 7, name: "cas", jsonName: "cas", property: "cas", type: "int64", repeated: false, asNumber: true },
+      { number: 8, name: "compares_cas", jsonName: "comparesCas", property: "comparesCas", type: "bool", repeated: false },
+      { number: 9, name: "takes_stale", jsonName: "takesStale", property: "takesStale", type: "bool", repeated: false },
+      { number: 10, name: "creates", jsonName: "creates", property: "creates", type: "bool", repeated: false },
+      { number: 11, name: "created_expiry_seconds", jsonName: "createdExpirySeconds", property: "createdExpirySeconds", type: "int64", repeated: false, asNumber: true },
+      { number: 12, name: "delta", jsonName: "delta", property: "delta", type: "uint64", repeated: false },
+      { number: 13, name: "renewed_below_seconds", jsonName: "renewedBelowSeconds", property: "renewedBelowSeconds", type: "int64", repeated: false, asNumber: true },
+      { number: 14, name: "returns_cas", jsonName: "returnsCas", property: "returnsCas", type: "bool", repeated: false },
+      { number: 15, name: "renews", jsonName: "renews", property: "renews", type: "bool", repeated: false },
+      { number: 16, name: "large_cas", jsonName: "largeCas", property: "largeCas", type: "uint64", repeated: false },
+      { number: 17, name: "chosen_cas", jsonName: "chosenCas", property: "chosenCas", type: "uint64", repeated: false },
+      { number: 18, name: "empties", jsonName: "empties", property: "empties", type: "bool", repeated: false },
     ],
   },
-  "mvccpb.Event": {
-    module: "kv",
+  "quoratepb.FeatureLevelRecord": {
+    module: "storage",
     fields: [
-      { number: 1, name: "type", jsonName: "type", property: "type", type: "mvccpb.Event.EventType", repeated: false },
-      { number: 2, name: "kv", jsonName: "kv", property: "kv", type: "mvccpb.KeyValue", repeated: false },
-      { number: 3, name: "prev_kv", jsonName: "prevKv", property: "prevKv", type: "mvccpb.KeyValue", repeated: false },
+      { number: 1, name: "level", jsonName: "level", property: "level", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.RevisionBump": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "requested_index", jsonName: "requestedIndex", property: "requestedIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "keeps_revision", jsonName: "keepsRevision", property: "keepsRevision", type: "bool", repeated: false },
+      { number: 3, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.RevisionBumpRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "requested_index", jsonName: "requestedIndex", property: "requestedIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "keeps_revision", jsonName: "keepsRevision", property: "keepsRevision", type: "bool", repeated: false },
+      { number: 3, name: "done_index", jsonName: "doneIndex", property: "doneIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "cas_offset", jsonName: "casOffset", property: "casOffset", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.OperationCall": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "number", jsonName: "number", property: "number", type: "uint32", repeated: false },
+      { number: 2, name: "request", jsonName: "request", property: "request", type: "bytes", repeated: false },
+    ],
+  },
+  "quoratepb.LeaseCheckpoints": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "checkpoints", jsonName: "checkpoints", property: "checkpoints", type: "etcdserverpb.LeaseCheckpoint", repeated: true },
+      { number: 2, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.LeaseExpiry": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "ids", jsonName: "ids", property: "ids", type: "uint64", repeated: true },
+    ],
+  },
+  "quoratepb.MemberAttributes": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "member_id", jsonName: "memberId", property: "memberId", type: "uint64", repeated: false },
+      { number: 2, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 3, name: "client_urls", jsonName: "clientUrls", property: "clientUrls", type: "string", repeated: true },
+    ],
+  },
+  "quoratepb.TokenIssue": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 2, name: "prefix", jsonName: "prefix", property: "prefix", type: "string", repeated: false },
+      { number: 3, name: "auth_revision", jsonName: "authRevision", property: "authRevision", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.SignOut": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "token_id", jsonName: "tokenId", property: "tokenId", type: "string", repeated: false },
+    ],
+  },
+  "quoratepb.UserCreation": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 2, name: "password_hash", jsonName: "passwordHash", property: "passwordHash", type: "bytes", repeated: false },
+      { number: 3, name: "no_password", jsonName: "noPassword", property: "noPassword", type: "bool", repeated: false },
+    ],
+  },
+  "quoratepb.PasswordChange": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 2, name: "password_hash", jsonName: "passwordHash", property: "passwordHash", type: "bytes", repeated: false },
+    ],
+  },
+  "quoratepb.AclSelector": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "keys", jsonName: "keys", property: "keys", type: "string", repeated: true },
+      { number: 2, name: "channels", jsonName: "channels", property: "channels", type: "string", repeated: true },
+      { number: 3, name: "commands", jsonName: "commands", property: "commands", type: "string", repeated: true },
+    ],
+  },
+  "quoratepb.AclRules": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+      { number: 2, name: "selectors", jsonName: "selectors", property: "selectors", type: "quoratepb.AclSelector", repeated: true },
+    ],
+  },
+  "quoratepb.AclUser": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "is_enabled", jsonName: "isEnabled", property: "isEnabled", type: "bool", repeated: false },
+      { number: 2, name: "takes_any_password", jsonName: "takesAnyPassword", property: "takesAnyPassword", type: "bool", repeated: false },
+      { number: 3, name: "skips_sanitizing", jsonName: "skipsSanitizing", property: "skipsSanitizing", type: "bool", repeated: false },
+      { number: 4, name: "password_hashes", jsonName: "passwordHashes", property: "passwordHashes", type: "string", repeated: true },
+      { number: 5, name: "selectors", jsonName: "selectors", property: "selectors", type: "quoratepb.AclSelector", repeated: true },
+      { number: 6, name: "created_revision", jsonName: "createdRevision", property: "createdRevision", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.UserExtension": {
+    module: "storage",
+    fields: [
+      { number: 100, name: "acl", jsonName: "acl", property: "acl", type: "quoratepb.AclUser", repeated: false },
+      { number: 101, name: "access_keys", jsonName: "accessKeys", property: "accessKeys", type: "quoratepb.AccessKey", repeated: true },
+    ],
+  },
+  "quoratepb.AccessKey": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "id", jsonName: "id", property: "id", type: "string", repeated: false },
+      { number: 2, name: "secret", jsonName: "secret", property: "secret", type: "string", repeated: false },
+      { number: 3, name: "created_ms", jsonName: "createdMs", property: "createdMs", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.AccessKeyCreation": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+      { number: 2, name: "key", jsonName: "key", property: "key", type: "quoratepb.AccessKey", repeated: false },
+    ],
+  },
+  "quoratepb.AclChange": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 2, name: "modifiers", jsonName: "modifiers", property: "modifiers", type: "string", repeated: true },
+      { number: 3, name: "opens_channels", jsonName: "opensChannels", property: "opensChannels", type: "bool", repeated: false },
+    ],
+  },
+  "quoratepb.AclDeletion": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "names", jsonName: "names", property: "names", type: "string", repeated: true },
+    ],
+  },
+  "quoratepb.AuthRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "enabled", jsonName: "enabled", property: "enabled", type: "bool", repeated: false },
+      { number: 2, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "signed_out", jsonName: "signedOut", property: "signedOut", type: "string", repeated: true },
+    ],
+  },
+  "quoratepb.ConfChange": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "origin", jsonName: "origin", property: "origin", type: "fixed64", repeated: false },
+      { number: 2, name: "sequence", jsonName: "sequence", property: "sequence", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "steps", jsonName: "steps", property: "steps", type: "quoratepb.ConfChangeStep", repeated: true },
+    ],
+  },
+  "quoratepb.ConfChangeStep": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "quoratepb.ConfChangeStep.Kind", repeated: false },
+      { number: 2, name: "member_id", jsonName: "memberId", property: "memberId", type: "uint64", repeated: false },
+      { number: 3, name: "peer_urls", jsonName: "peerUrls", property: "peerUrls", type: "string", repeated: true },
+    ],
+  },
+  "quoratepb.ConfStateRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "voters", jsonName: "voters", property: "voters", type: "uint64", repeated: true },
+      { number: 2, name: "voters_outgoing", jsonName: "votersOutgoing", property: "votersOutgoing", type: "uint64", repeated: true },
+      { number: 3, name: "learners", jsonName: "learners", property: "learners", type: "uint64", repeated: true },
+      { number: 4, name: "learners_next", jsonName: "learnersNext", property: "learnersNext", type: "uint64", repeated: true },
+      { number: 5, name: "auto_leave", jsonName: "autoLeave", property: "autoLeave", type: "bool", repeated: false },
+    ],
+  },
+  "quoratepb.MembershipRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "cluster_id", jsonName: "clusterId", property: "clusterId", type: "uint64", repeated: false },
+      { number: 2, name: "members", jsonName: "members", property: "members", type: "quoratepb.MemberRecord", repeated: true },
+      { number: 3, name: "removed", jsonName: "removed", property: "removed", type: "uint64", repeated: true },
+      { number: 4, name: "conf_state", jsonName: "confState", property: "confState", type: "quoratepb.ConfStateRecord", repeated: false },
+      { number: 5, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.MemberRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "id", jsonName: "id", property: "id", type: "uint64", repeated: false },
+      { number: 2, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 3, name: "peer_urls", jsonName: "peerUrls", property: "peerUrls", type: "string", repeated: true },
+      { number: 4, name: "client_urls", jsonName: "clientUrls", property: "clientUrls", type: "string", repeated: true },
+      { number: 5, name: "is_learner", jsonName: "isLearner", property: "isLearner", type: "bool", repeated: false },
+    ],
+  },
+  "quoratepb.LeaseRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "id", jsonName: "id", property: "id", type: "uint64", repeated: false },
+      { number: 2, name: "granted_ttl_seconds", jsonName: "grantedTtlSeconds", property: "grantedTtlSeconds", type: "int64", repeated: false, asNumber: true },
+      { number: 3, name: "remaining_ttl_seconds", jsonName: "remainingTtlSeconds", property: "remainingTtlSeconds", type: "int64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.AlarmRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "alarms", jsonName: "alarms", property: "alarms", type: "etcdserverpb.AlarmMember", repeated: true },
+    ],
+  },
+  "quoratepb.AppliedRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.Introduction": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "directory_id", jsonName: "directoryId", property: "directoryId", type: "fixed64", repeated: false },
+      { number: 2, name: "start", jsonName: "start", property: "start", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "nonce", jsonName: "nonce", property: "nonce", type: "fixed64", repeated: false },
+      { number: 4, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "last_index", jsonName: "lastIndex", property: "lastIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 6, name: "applied_index", jsonName: "appliedIndex", property: "appliedIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 7, name: "feature_level", jsonName: "featureLevel", property: "featureLevel", type: "uint32", repeated: false },
+      { number: 8, name: "data_clock_ms", jsonName: "dataClockMs", property: "dataClockMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 9, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 10, name: "earlier_nonces", jsonName: "earlierNonces", property: "earlierNonces", type: "fixed64", repeated: true },
+      { number: 11, name: "promise_ms", jsonName: "promiseMs", property: "promiseMs", type: "uint32", repeated: false },
+      { number: 12, name: "follows", jsonName: "follows", property: "follows", type: "bool", repeated: false },
+      { number: 13, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
+      { number: 14, name: "time_source", jsonName: "timeSource", property: "timeSource", type: "quoratepb.TimeSource", repeated: false },
     ],
   },
   "etcdserverpb.ResponseHeader": {
@@ -818,456 +1213,126 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
     ],
   },
-  "quoratepb.Command": {
-    module: "storage",
+  "mvccpb.KeyValue": {
+    module: "kv",
     fields: [
-      { number: 1, name: "origin", jsonName: "origin", property: "origin", type: "fixed64", repeated: false },
-      { number: 2, name: "sequence", jsonName: "sequence", property: "sequence", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
-      { number: 4, name: "auth_revision", jsonName: "authRevision", property: "authRevision", type: "uint64", repeated: false, asNumber: true },
-      { number: 5, name: "last_term", jsonName: "lastTerm", property: "lastTerm", type: "uint64", repeated: false, asNumber: true },
-      { number: 6, name: "taken", jsonName: "taken", property: "taken", type: "uint32", repeated: false },
-      { number: 8, name: "put", jsonName: "put", property: "put", type: "etcdserverpb.PutRequest", repeated: false, oneof: "body" },
-      { number: 9, name: "delete_range", jsonName: "deleteRange", property: "deleteRange", type: "etcdserverpb.DeleteRangeRequest", repeated: false, oneof: "body" },
-      { number: 10, name: "txn", jsonName: "txn", property: "txn", type: "etcdserverpb.TxnRequest", repeated: false, oneof: "body" },
-      { number: 11, name: "compaction", jsonName: "compaction", property: "compaction", type: "etcdserverpb.CompactionRequest", repeated: false, oneof: "body" },
-      { number: 12, name: "lease_grant", jsonName: "leaseGrant", property: "leaseGrant", type: "etcdserverpb.LeaseGrantRequest", repeated: false, oneof: "body" },
-      { number: 13, name: "lease_revoke", jsonName: "leaseRevoke", property: "leaseRevoke", type: "etcdserverpb.LeaseRevokeRequest", repeated: false, oneof: "body" },
-      { number: 14, name: "lease_checkpoint", jsonName: "leaseCheckpoint", property: "leaseCheckpoint", type: "quoratepb.LeaseCheckpoints", repeated: false, oneof: "body" },
-      { number: 15, name: "lease_expiry", jsonName: "leaseExpiry", property: "leaseExpiry", type: "quoratepb.LeaseExpiry", repeated: false, oneof: "body" },
-      { number: 16, name: "alarm", jsonName: "alarm", property: "alarm", type: "etcdserverpb.AlarmRequest", repeated: false, oneof: "body" },
-      { number: 17, name: "member_attributes", jsonName: "memberAttributes", property: "memberAttributes", type: "quoratepb.MemberAttributes", repeated: false, oneof: "body" },
-      { number: 18, name: "auth_enable", jsonName: "authEnable", property: "authEnable", type: "etcdserverpb.AuthEnableRequest", repeated: false, oneof: "body" },
-      { number: 19, name: "auth_disable", jsonName: "authDisable", property: "authDisable", type: "etcdserverpb.AuthDisableRequest", repeated: false, oneof: "body" },
-      { number: 20, name: "token_issue", jsonName: "tokenIssue", property: "tokenIssue", type: "quoratepb.TokenIssue", repeated: false, oneof: "body" },
-      { number: 21, name: "user_add", jsonName: "userAdd", property: "userAdd", type: "quoratepb.UserCreation", repeated: false, oneof: "body" },
-      { number: 22, name: "user_delete", jsonName: "userDelete", property: "userDelete", type: "etcdserverpb.AuthUserDeleteRequest", repeated: false, oneof: "body" },
-      { number: 23, name: "user_change_password", jsonName: "userChangePassword", property: "userChangePassword", type: "quoratepb.PasswordChange", repeated: false, oneof: "body" },
-      { number: 24, name: "user_grant_role", jsonName: "userGrantRole", property: "userGrantRole", type: "etcdserverpb.AuthUserGrantRoleRequest", repeated: false, oneof: "body" },
-      { number: 25, name: "user_revoke_role", jsonName: "userRevokeRole", property: "userRevokeRole", type: "etcdserverpb.AuthUserRevokeRoleRequest", repeated: false, oneof: "body" },
-      { number: 26, name: "role_add", jsonName: "roleAdd", property: "roleAdd", type: "etcdserverpb.AuthRoleAddRequest", repeated: false, oneof: "body" },
-      { number: 27, name: "role_delete", jsonName: "roleDelete", property: "roleDelete", type: "etcdserverpb.AuthRoleDeleteRequest", repeated: false, oneof: "body" },
-      { number: 28, name: "role_grant_permission", jsonName: "roleGrantPermission", property: "roleGrantPermission", type: "etcdserverpb.AuthRoleGrantPermissionRequest", repeated: false, oneof: "body" },
-      { number: 29, name: "role_revoke_permission", jsonName: "roleRevokePermission", property: "roleRevokePermission", type: "etcdserverpb.AuthRoleRevokePermissionRequest", repeated: false, oneof: "body" },
-      { number: 30, name: "operation", jsonName: "operation", property: "operation", type: "quoratepb.OperationCall", repeated: false, oneof: "body" },
-      { number: 31, name: "feature_level", jsonName: "featureLevel", property: "featureLevel", type: "quoratepb.FeatureLevelRecord", repeated: false, oneof: "body" },
-      { number: 32, name: "data_maintenance", jsonName: "dataMaintenance", property: "dataMaintenance", type: "quoratepb.DataMaintenance", repeated: false, oneof: "body" },
-      { number: 33, name: "data_settings", jsonName: "dataSettings", property: "dataSettings", type: "quoratepb.DataSettings", repeated: false, oneof: "body" },
-      { number: 34, name: "acl_change", jsonName: "aclChange", property: "aclChange", type: "quoratepb.AclChange", repeated: false, oneof: "body" },
-      { number: 35, name: "acl_deletion", jsonName: "aclDeletion", property: "aclDeletion", type: "quoratepb.AclDeletion", repeated: false, oneof: "body" },
-      { number: 36, name: "revision_bump", jsonName: "revisionBump", property: "revisionBump", type: "quoratepb.RevisionBump", repeated: false, oneof: "body" },
-      { number: 37, name: "sign_out", jsonName: "signOut", property: "signOut", type: "quoratepb.SignOut", repeated: false, oneof: "body" },
+      { number: 1, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
+      { number: 2, name: "create_revision", jsonName: "createRevision", property: "createRevision", type: "int64", repeated: false, asNumber: true },
+      { number: 3, name: "mod_revision", jsonName: "modRevision", property: "modRevision", type: "int64", repeated: false, asNumber: true },
+      { number: 4, name: "version", jsonName: "version", property: "version", type: "int64", repeated: false, asNumber: true },
+      { number: 5, name: "value", jsonName: "value", property: "value", type: "bytes", repeated: false },
+      { number: 6, name: "lease", jsonName: "lease", property: "lease", type: "int64", repeated: false },
     ],
   },
-  "quoratepb.DataMaintenance": {
-    module: "storage",
+  "mvccpb.Event": {
+    module: "kv",
     fields: [
-      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
-      { number: 2, name: "clock_ms", jsonName: "clockMs", property: "clockMs", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "expired_max", jsonName: "expiredMax", property: "expiredMax", type: "uint32", repeated: false },
-      { number: 4, name: "swept_max", jsonName: "sweptMax", property: "sweptMax", type: "uint32", repeated: false },
-      { number: 5, name: "compact", jsonName: "compact", property: "compact", type: "bool", repeated: false },
-      { number: 6, name: "evicted", jsonName: "evicted", property: "evicted", type: "bytes", repeated: true },
-      { number: 7, name: "evicted_revision", jsonName: "evictedRevision", property: "evictedRevision", type: "uint64", repeated: false, asNumber: true },
-      { number: 8, name: "is_wall_time", jsonName: "isWallTime", property: "isWallTime", type: "bool", repeated: false },
-      { number: 9, name: "earliest_ms", jsonName: "earliestMs", property: "earliestMs", type: "uint64", repeated: false, asNumber: true },
-      { number: 10, name: "latest_ms", jsonName: "latestMs", property: "latestMs", type: "uint64", repeated: false, asNumber: true },
-      { number: 11, name: "table_jobs_max", jsonName: "tableJobsMax", property: "tableJobsMax", type: "uint32", repeated: false },
+      { number: 1, name: "type", jsonName: "type", property: "type", type: "mvccpb.Event.EventType", repeated: false },
+      { number: 2, name: "kv", jsonName: "kv", property: "kv", type: "mvccpb.KeyValue", repeated: false },
+      { number: 3, name: "prev_kv", jsonName: "prevKv", property: "prevKv", type: "mvccpb.KeyValue", repeated: false },
     ],
   },
-  "quoratepb.TimeAnswer": {
-    module: "storage",
+  "authpb.UserAddOptions": {
+    module: "auth",
     fields: [
-      { number: 1, name: "data_clock_microseconds", jsonName: "dataClockMicroseconds", property: "dataClockMicroseconds", type: "uint64", repeated: false, asNumber: true },
-      { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
-      { number: 4, name: "time_source", jsonName: "timeSource", property: "timeSource", type: "quoratepb.TimeSource", repeated: false },
+      { number: 1, name: "no_password", jsonName: "noPassword", property: "noPassword", type: "bool", repeated: false },
     ],
   },
-  "quoratepb.TimeSource": {
-    module: "storage",
+  "authpb.User": {
+    module: "auth",
     fields: [
-      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
-      { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "clock_ms", jsonName: "clockMs", property: "clockMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 1, name: "name", jsonName: "name", property: "name", type: "bytes", repeated: false },
+      { number: 2, name: "password", jsonName: "password", property: "password", type: "bytes", repeated: false },
+      { number: 3, name: "roles", jsonName: "roles", property: "roles", type: "string", repeated: true },
+      { number: 4, name: "options", jsonName: "options", property: "options", type: "authpb.UserAddOptions", repeated: false },
     ],
   },
-  "quoratepb.DataSettings": {
-    module: "storage",
+  "authpb.Permission": {
+    module: "auth",
     fields: [
-      { number: 1, name: "eviction_policy", jsonName: "evictionPolicy", property: "evictionPolicy", type: "uint32", repeated: false },
-      { number: 2, name: "has_max_bytes", jsonName: "hasMaxBytes", property: "hasMaxBytes", type: "bool", repeated: false },
-      { number: 3, name: "max_bytes", jsonName: "maxBytes", property: "maxBytes", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.RedisTransaction": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "commands", jsonName: "commands", property: "commands", type: "quoratepb.RedisCommand", repeated: true },
-      { number: 2, name: "watched", jsonName: "watched", property: "watched", type: "quoratepb.RedisWatchedKey", repeated: true },
-      { number: 3, name: "seed", jsonName: "seed", property: "seed", type: "uint32", repeated: false },
-      { number: 4, name: "messages", jsonName: "messages", property: "messages", type: "quoratepb.RedisMessage", repeated: true },
-      { number: 5, name: "is_full", jsonName: "isFull", property: "isFull", type: "bool", repeated: false },
-      { number: 6, name: "waiters", jsonName: "waiters", property: "waiters", type: "quoratepb.RedisWaiter", repeated: true },
-      { number: 7, name: "left", jsonName: "left", property: "left", type: "quoratepb.RedisPlace", repeated: true },
-      { number: 8, name: "passed", jsonName: "passed", property: "passed", type: "quoratepb.RedisPlace", repeated: true },
-      { number: 9, name: "is_pipeline", jsonName: "isPipeline", property: "isPipeline", type: "bool", repeated: false },
-      { number: 10, name: "may_end_early", jsonName: "mayEndEarly", property: "mayEndEarly", type: "bool", repeated: false },
-      { number: 11, name: "stream_node_entries", jsonName: "streamNodeEntries", property: "streamNodeEntries", type: "uint32", repeated: false },
-      { number: 12, name: "lacks_followers", jsonName: "lacksFollowers", property: "lacksFollowers", type: "bool", repeated: false },
-      { number: 13, name: "joined", jsonName: "joined", property: "joined", type: "uint32", repeated: true },
-      { number: 14, name: "receivers", jsonName: "receivers", property: "receivers", type: "quoratepb.RedisReceivers", repeated: true },
-      { number: 15, name: "acl_rules", jsonName: "aclRules", property: "aclRules", type: "bytes", repeated: false },
-      { number: 16, name: "answers", jsonName: "answers", property: "answers", type: "quoratepb.RedisAnswer", repeated: true },
-      { number: 17, name: "may_query", jsonName: "mayQuery", property: "mayQuery", type: "bool", repeated: false },
-      { number: 18, name: "counted_words", jsonName: "countedWords", property: "countedWords", type: "uint32", repeated: false },
-      { number: 19, name: "stream_node_bytes", jsonName: "streamNodeBytes", property: "streamNodeBytes", type: "uint32", repeated: false },
-      { number: 20, name: "pause_number", jsonName: "pauseNumber", property: "pauseNumber", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.RedisAnswer": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "string", repeated: false },
-      { number: 2, name: "subject", jsonName: "subject", property: "subject", type: "bytes", repeated: false },
-      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
-      { number: 4, name: "texts", jsonName: "texts", property: "texts", type: "bytes", repeated: true },
-    ],
-  },
-  "quoratepb.RedisReceivers": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "channel", jsonName: "channel", property: "channel", type: "bytes", repeated: false },
-      { number: 2, name: "is_sharded", jsonName: "isSharded", property: "isSharded", type: "bool", repeated: false },
-      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
-    ],
-  },
-  "quoratepb.RedisCommand": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "database_index", jsonName: "databaseIndex", property: "databaseIndex", type: "uint32", repeated: false },
-      { number: 2, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 3, name: "args", jsonName: "args", property: "args", type: "bytes", repeated: true },
-    ],
-  },
-  "quoratepb.RedisWaiter": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "command_index", jsonName: "commandIndex", property: "commandIndex", type: "uint32", repeated: false },
-      { number: 2, name: "member", jsonName: "member", property: "member", type: "string", repeated: false },
-      { number: 3, name: "ticket", jsonName: "ticket", property: "ticket", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.RedisPlace": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "database_index", jsonName: "databaseIndex", property: "databaseIndex", type: "uint32", repeated: false },
+      { number: 1, name: "permType", jsonName: "permType", property: "permType", type: "authpb.Permission.Type", repeated: false },
       { number: 2, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
-      { number: 3, name: "purpose", jsonName: "purpose", property: "purpose", type: "string", repeated: false },
-      { number: 4, name: "member", jsonName: "member", property: "member", type: "string", repeated: false },
-      { number: 5, name: "ticket", jsonName: "ticket", property: "ticket", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "range_end", jsonName: "rangeEnd", property: "rangeEnd", type: "bytes", repeated: false },
     ],
   },
-  "quoratepb.RedisSubscribers": {
-    module: "storage",
+  "authpb.Role": {
+    module: "auth",
     fields: [
-      { number: 1, name: "member", jsonName: "member", property: "member", type: "fixed64", repeated: false },
-      { number: 2, name: "sequence", jsonName: "sequence", property: "sequence", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "previous", jsonName: "previous", property: "previous", type: "uint64", repeated: false, asNumber: true },
-      { number: 4, name: "counts", jsonName: "counts", property: "counts", type: "quoratepb.RedisSubscriberCount", repeated: true },
+      { number: 1, name: "name", jsonName: "name", property: "name", type: "bytes", repeated: false },
+      { number: 2, name: "keyPermission", jsonName: "keyPermission", property: "keyPermission", type: "authpb.Permission", repeated: true },
     ],
   },
-  "quoratepb.RedisSubscriberCount": {
-    module: "storage",
+  "grpc.health.v1.HealthCheckRequest": {
+    module: "health",
     fields: [
-      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "uint32", repeated: false },
-      { number: 2, name: "name", jsonName: "name", property: "name", type: "bytes", repeated: false },
-      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
+      { number: 1, name: "service", jsonName: "service", property: "service", type: "string", repeated: false },
     ],
   },
-  "quoratepb.RedisWatchedKey": {
-    module: "storage",
+  "grpc.health.v1.HealthCheckResponse": {
+    module: "health",
     fields: [
-      { number: 1, name: "database_index", jsonName: "databaseIndex", property: "databaseIndex", type: "uint32", repeated: false },
-      { number: 2, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
-      { number: 3, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
-      { number: 4, name: "missing_until", jsonName: "missingUntil", property: "missingUntil", type: "uint64", repeated: false, asNumber: true },
-      { number: 5, name: "space_mark", jsonName: "spaceMark", property: "spaceMark", type: "uint64", repeated: false, asNumber: true },
+      { number: 1, name: "status", jsonName: "status", property: "status", type: "grpc.health.v1.HealthCheckResponse.ServingStatus", repeated: false },
     ],
   },
-  "quoratepb.RedisMessage": {
-    module: "storage",
+  "grpc.reflection.v1.ServerReflectionRequest": {
+    module: "reflection",
     fields: [
-      { number: 1, name: "channel", jsonName: "channel", property: "channel", type: "bytes", repeated: false },
-      { number: 2, name: "text", jsonName: "text", property: "text", type: "bytes", repeated: false },
-      { number: 3, name: "is_sharded", jsonName: "isSharded", property: "isSharded", type: "bool", repeated: false },
+      { number: 1, name: "host", jsonName: "host", property: "host", type: "string", repeated: false },
+      { number: 3, name: "file_by_filename", jsonName: "fileByFilename", property: "fileByFilename", type: "string", repeated: false, oneof: "messageRequest" },
+      { number: 4, name: "file_containing_symbol", jsonName: "fileContainingSymbol", property: "fileContainingSymbol", type: "string", repeated: false, oneof: "messageRequest" },
+      { number: 5, name: "file_containing_extension", jsonName: "fileContainingExtension", property: "fileContainingExtension", type: "grpc.reflection.v1.ExtensionRequest", repeated: false, oneof: "messageRequest" },
+      { number: 6, name: "all_extension_numbers_of_type", jsonName: "allExtensionNumbersOfType", property: "allExtensionNumbersOfType", type: "string", repeated: false, oneof: "messageRequest" },
+      { number: 7, name: "list_services", jsonName: "listServices", property: "listServices", type: "string", repeated: false, oneof: "messageRequest" },
     ],
   },
-  "quoratepb.RedisLibrary": {
-    module: "storage",
+  "grpc.reflection.v1.ExtensionRequest": {
+    module: "reflection",
     fields: [
-      { number: 1, name: "code", jsonName: "code", property: "code", type: "bytes", repeated: false },
-      { number: 2, name: "functions", jsonName: "functions", property: "functions", type: "string", repeated: true },
+      { number: 1, name: "containing_type", jsonName: "containingType", property: "containingType", type: "string", repeated: false },
+      { number: 2, name: "extension_number", jsonName: "extensionNumber", property: "extensionNumber", type: "int32", repeated: false },
     ],
   },
-  "quoratepb.RedisFunction": {
-    module: "storage",
+  "grpc.reflection.v1.ServerReflectionResponse": {
+    module: "reflection",
     fields: [
-      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 2, name: "description", jsonName: "description", property: "description", type: "bytes", repeated: true },
-      { number: 3, name: "flags", jsonName: "flags", property: "flags", type: "string", repeated: true },
-      { number: 4, name: "library", jsonName: "library", property: "library", type: "string", repeated: false },
-      { number: 5, name: "sha1", jsonName: "sha1", property: "sha1", type: "string", repeated: false },
+      { number: 1, name: "valid_host", jsonName: "validHost", property: "validHost", type: "string", repeated: false },
+      { number: 2, name: "original_request", jsonName: "originalRequest", property: "originalRequest", type: "grpc.reflection.v1.ServerReflectionRequest", repeated: false },
+      { number: 4, name: "file_descriptor_response", jsonName: "fileDescriptorResponse", property: "fileDescriptorResponse", type: "grpc.reflection.v1.FileDescriptorResponse", repeated: false, oneof: "messageResponse" },
+      { number: 5, name: "all_extension_numbers_response", jsonName: "allExtensionNumbersResponse", property: "allExtensionNumbersResponse", type: "grpc.reflection.v1.ExtensionNumberResponse", repeated: false, oneof: "messageResponse" },
+      { number: 6, name: "list_services_response", jsonName: "listServicesResponse", property: "listServicesResponse", type: "grpc.reflection.v1.ListServiceResponse", repeated: false, oneof: "messageResponse" },
+      { number: 7, name: "error_response", jsonName: "errorResponse", property: "errorResponse", type: "grpc.reflection.v1.ErrorResponse", repeated: false, oneof: "messageResponse" },
     ],
   },
-  "quoratepb.MemcachedTransaction": {
-    module: "storage",
+  "grpc.reflection.v1.FileDescriptorResponse": {
+    module: "reflection",
     fields: [
-      { number: 1, name: "commands", jsonName: "commands", property: "commands", type: "quoratepb.MemcachedCommand", repeated: true },
+      { number: 1, name: "file_descriptor_proto", jsonName: "fileDescriptorProto", property: "fileDescriptorProto", type: "bytes", repeated: true },
     ],
   },
-  "quoratepb.MemcachedCommand": {
-    module: "storage",
+  "grpc.reflection.v1.ExtensionNumberResponse": {
+    module: "reflection",
     fields: [
-      { number: 1, name: "action", jsonName: "action", property: "action", type: "quoratepb.MemcachedCommand.Action", repeated: false },
-      { number: 2, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
-      { number: 3, name: "value", jsonName: "value", property: "value", type: "bytes", repeated: false },
-      { number: 4, name: "flags", jsonName: "flags", property: "flags", type: "uint32", repeated: false },
-      { number: 5, name: "expiry_seconds", jsonName: "expirySeconds", property: "expirySeconds", type: "int64", repeated: false, asNumber: true },
-      { number: 6, name: "changes_expiry", jsonName: "changesExpiry", property: "changesExpiry", type: "bool", repeated: false },
-      { number: 7, name: "cas", jsonName: "cas", property: "cas", type: "int64", repeated: false, asNumber: true },
-      { number: 8, name: "compares_cas", jsonName: "comparesCas", property: "comparesCas", type: "bool", repeated: false },
-      { number: 9, name: "takes_stale", jsonName: "takesStale", property: "takesStale", type: "bool", repeated: false },
-      { number: 10, name: "creates", jsonName: "creates", property: "creates", type: "bool", repeated: false },
-      { number: 11, name: "created_expiry_seconds", jsonName: "createdExpirySeconds", property: "createdExpirySeconds", type: "int64", repeated: false, asNumber: true },
-      { number: 12, name: "delta", jsonName: "delta", property: "delta", type: "uint64", repeated: false },
-      { number: 13, name: "renewed_below_seconds", jsonName: "renewedBelowSeconds", property: "renewedBelowSeconds", type: "int64", repeated: false, asNumber: true },
-      { number: 14, name: "returns_cas", jsonName: "returnsCas", property: "returnsCas", type: "bool", repeated: false },
-      { number: 15, name: "renews", jsonName: "renews", property: "renews", type: "bool", repeated: false },
-      { number: 16, name: "large_cas", jsonName: "largeCas", property: "largeCas", type: "uint64", repeated: false },
-      { number: 17, name: "chosen_cas", jsonName: "chosenCas", property: "chosenCas", type: "uint64", repeated: false },
-      { number: 18, name: "empties", jsonName: "empties", property: "empties", type: "bool", repeated: false },
+      { number: 1, name: "base_type_name", jsonName: "baseTypeName", property: "baseTypeName", type: "string", repeated: false },
+      { number: 2, name: "extension_number", jsonName: "extensionNumber", property: "extensionNumber", type: "int32", repeated: true },
     ],
   },
-  "quoratepb.FeatureLevelRecord": {
-    module: "storage",
+  "grpc.reflection.v1.ListServiceResponse": {
+    module: "reflection",
     fields: [
-      { number: 1, name: "level", jsonName: "level", property: "level", type: "uint32", repeated: false },
+      { number: 1, name: "service", jsonName: "service", property: "service", type: "grpc.reflection.v1.ServiceResponse", repeated: true },
     ],
   },
-  "quoratepb.RevisionBump": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "requested_index", jsonName: "requestedIndex", property: "requestedIndex", type: "uint64", repeated: false, asNumber: true },
-      { number: 2, name: "keeps_revision", jsonName: "keepsRevision", property: "keepsRevision", type: "bool", repeated: false },
-      { number: 3, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.RevisionBumpRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "requested_index", jsonName: "requestedIndex", property: "requestedIndex", type: "uint64", repeated: false, asNumber: true },
-      { number: 2, name: "keeps_revision", jsonName: "keepsRevision", property: "keepsRevision", type: "bool", repeated: false },
-      { number: 3, name: "done_index", jsonName: "doneIndex", property: "doneIndex", type: "uint64", repeated: false, asNumber: true },
-      { number: 4, name: "cas_offset", jsonName: "casOffset", property: "casOffset", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.OperationCall": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "number", jsonName: "number", property: "number", type: "uint32", repeated: false },
-      { number: 2, name: "request", jsonName: "request", property: "request", type: "bytes", repeated: false },
-    ],
-  },
-  "quoratepb.LeaseCheckpoints": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "checkpoints", jsonName: "checkpoints", property: "checkpoints", type: "etcdserverpb.LeaseCheckpoint", repeated: true },
-      { number: 2, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.LeaseExpiry": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
-      { number: 2, name: "ids", jsonName: "ids", property: "ids", type: "uint64", repeated: true },
-    ],
-  },
-  "quoratepb.MemberAttributes": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "member_id", jsonName: "memberId", property: "memberId", type: "uint64", repeated: false },
-      { number: 2, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 3, name: "client_urls", jsonName: "clientUrls", property: "clientUrls", type: "string", repeated: true },
-    ],
-  },
-  "quoratepb.TokenIssue": {
-    module: "storage",
+  "grpc.reflection.v1.ServiceResponse": {
+    module: "reflection",
     fields: [
       { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 2, name: "prefix", jsonName: "prefix", property: "prefix", type: "string", repeated: false },
-      { number: 3, name: "auth_revision", jsonName: "authRevision", property: "authRevision", type: "uint64", repeated: false, asNumber: true },
     ],
   },
-  "quoratepb.SignOut": {
-    module: "storage",
+  "grpc.reflection.v1.ErrorResponse": {
+    module: "reflection",
     fields: [
-      { number: 1, name: "token_id", jsonName: "tokenId", property: "tokenId", type: "string", repeated: false },
-    ],
-  },
-  "quoratepb.UserCreation": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 2, name: "password_hash", jsonName: "passwordHash", property: "passwordHash", type: "bytes", repeated: false },
-      { number: 3, name: "no_password", jsonName: "noPassword", property: "noPassword", type: "bool", repeated: false },
-    ],
-  },
-  "quoratepb.PasswordChange": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 2, name: "password_hash", jsonName: "passwordHash", property: "passwordHash", type: "bytes", repeated: false },
-    ],
-  },
-  "quoratepb.AclSelector": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "keys", jsonName: "keys", property: "keys", type: "string", repeated: true },
-      { number: 2, name: "channels", jsonName: "channels", property: "channels", type: "string", repeated: true },
-      { number: 3, name: "commands", jsonName: "commands", property: "commands", type: "string", repeated: true },
-    ],
-  },
-  "quoratepb.AclRules": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
-      { number: 2, name: "selectors", jsonName: "selectors", property: "selectors", type: "quoratepb.AclSelector", repeated: true },
-    ],
-  },
-  "quoratepb.AclUser": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "is_enabled", jsonName: "isEnabled", property: "isEnabled", type: "bool", repeated: false },
-      { number: 2, name: "takes_any_password", jsonName: "takesAnyPassword", property: "takesAnyPassword", type: "bool", repeated: false },
-      { number: 3, name: "skips_sanitizing", jsonName: "skipsSanitizing", property: "skipsSanitizing", type: "bool", repeated: false },
-      { number: 4, name: "password_hashes", jsonName: "passwordHashes", property: "passwordHashes", type: "string", repeated: true },
-      { number: 5, name: "selectors", jsonName: "selectors", property: "selectors", type: "quoratepb.AclSelector", repeated: true },
-      { number: 6, name: "created_revision", jsonName: "createdRevision", property: "createdRevision", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.UserExtension": {
-    module: "storage",
-    fields: [
-      { number: 100, name: "acl", jsonName: "acl", property: "acl", type: "quoratepb.AclUser", repeated: false },
-    ],
-  },
-  "quoratepb.AclChange": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 2, name: "modifiers", jsonName: "modifiers", property: "modifiers", type: "string", repeated: true },
-      { number: 3, name: "opens_channels", jsonName: "opensChannels", property: "opensChannels", type: "bool", repeated: false },
-    ],
-  },
-  "quoratepb.AclDeletion": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "names", jsonName: "names", property: "names", type: "string", repeated: true },
-    ],
-  },
-  "quoratepb.AuthRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "enabled", jsonName: "enabled", property: "enabled", type: "bool", repeated: false },
-      { number: 2, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "signed_out", jsonName: "signedOut", property: "signedOut", type: "string", repeated: true },
-    ],
-  },
-  "quoratepb.ConfChange": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "origin", jsonName: "origin", property: "origin", type: "fixed64", repeated: false },
-      { number: 2, name: "sequence", jsonName: "sequence", property: "sequence", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "steps", jsonName: "steps", property: "steps", type: "quoratepb.ConfChangeStep", repeated: true },
-    ],
-  },
-  "quoratepb.ConfChangeStep": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "quoratepb.ConfChangeStep.Kind", repeated: false },
-      { number: 2, name: "member_id", jsonName: "memberId", property: "memberId", type: "uint64", repeated: false },
-      { number: 3, name: "peer_urls", jsonName: "peerUrls", property: "peerUrls", type: "string", repeated: true },
-    ],
-  },
-  "quoratepb.ConfStateRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "voters", jsonName: "voters", property: "voters", type: "uint64", repeated: true },
-      { number: 2, name: "voters_outgoing", jsonName: "votersOutgoing", property: "votersOutgoing", type: "uint64", repeated: true },
-      { number: 3, name: "learners", jsonName: "learners", property: "learners", type: "uint64", repeated: true },
-      { number: 4, name: "learners_next", jsonName: "learnersNext", property: "learnersNext", type: "uint64", repeated: true },
-      { number: 5, name: "auto_leave", jsonName: "autoLeave", property: "autoLeave", type: "bool", repeated: false },
-    ],
-  },
-  "quoratepb.MembershipRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "cluster_id", jsonName: "clusterId", property: "clusterId", type: "uint64", repeated: false },
-      { number: 2, name: "members", jsonName: "members", property: "members", type: "quoratepb.MemberRecord", repeated: true },
-      { number: 3, name: "removed", jsonName: "removed", property: "removed", type: "uint64", repeated: true },
-      { number: 4, name: "conf_state", jsonName: "confState", property: "confState", type: "quoratepb.ConfStateRecord", repeated: false },
-      { number: 5, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
-    ],
-  },
-  "quoratepb.MemberRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "id", jsonName: "id", property: "id", type: "uint64", repeated: false },
-      { number: 2, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
-      { number: 3, name: "peer_urls", jsonName: "peerUrls", property: "peerUrls", type: "string", repeated: true },
-      { number: 4, name: "client_urls", jsonName: "clientUrls", property: "clientUrls", type: "string", repeated: true },
-      { number: 5, name: "is_learner", jsonName: "isLearner", property: "isLearner", type: "bool", repeated: false },
-    ],
-  },
-  "quoratepb.LeaseRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "id", jsonName: "id", property: "id", type: "uint64", repeated: false },
-      { number: 2, name: "granted_ttl_seconds", jsonName: "grantedTtlSeconds", property: "grantedTtlSeconds", type: "int64", repeated: false, asNumber: true },
-      { number: 3, name: "remaining_ttl_seconds", jsonName: "remainingTtlSeconds", property: "remainingTtlSeconds", type: "int64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.AlarmRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "alarms", jsonName: "alarms", property: "alarms", type: "etcdserverpb.AlarmMember", repeated: true },
-    ],
-  },
-  "quoratepb.AppliedRecord": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
-      { number: 2, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
-    ],
-  },
-  "quoratepb.Introduction": {
-    module: "storage",
-    fields: [
-      { number: 1, name: "directory_id", jsonName: "directoryId", property: "directoryId", type: "fixed64", repeated: false },
-      { number: 2, name: "start", jsonName: "start", property: "start", type: "uint64", repeated: false, asNumber: true },
-      { number: 3, name: "nonce", jsonName: "nonce", property: "nonce", type: "fixed64", repeated: false },
-      { number: 4, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
-      { number: 5, name: "last_index", jsonName: "lastIndex", property: "lastIndex", type: "uint64", repeated: false, asNumber: true },
-      { number: 6, name: "applied_index", jsonName: "appliedIndex", property: "appliedIndex", type: "uint64", repeated: false, asNumber: true },
-      { number: 7, name: "feature_level", jsonName: "featureLevel", property: "featureLevel", type: "uint32", repeated: false },
-      { number: 8, name: "data_clock_ms", jsonName: "dataClockMs", property: "dataClockMs", type: "uint64", repeated: false, asNumber: true },
-      { number: 9, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
-      { number: 10, name: "earlier_nonces", jsonName: "earlierNonces", property: "earlierNonces", type: "fixed64", repeated: true },
-      { number: 11, name: "promise_ms", jsonName: "promiseMs", property: "promiseMs", type: "uint32", repeated: false },
-      { number: 12, name: "follows", jsonName: "follows", property: "follows", type: "bool", repeated: false },
-      { number: 13, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
-      { number: 14, name: "time_source", jsonName: "timeSource", property: "timeSource", type: "quoratepb.TimeSource", repeated: false },
+      { number: 1, name: "error_code", jsonName: "errorCode", property: "errorCode", type: "int32", repeated: false },
+      { number: 2, name: "error_message", jsonName: "errorMessage", property: "errorMessage", type: "string", repeated: false },
     ],
   },
   "v3electionpb.CampaignRequest": {
@@ -1362,9 +1427,8 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
 
 /** Every enum by full name: number of each name. */
 export const enumDescriptors: Readonly<Record<string, EnumDescriptor>> = {
-  "authpb.Permission.Type": {"READ":0,"WRITE":1,"READWRITE":2},
-  "grpc.health.v1.HealthCheckResponse.ServingStatus": {"UNKNOWN":0,"SERVING":1,"NOT_SERVING":2,"SERVICE_UNKNOWN":3},
-  "mvccpb.Event.EventType": {"PUT":0,"DELETE":1},
+  "quoratepb.MemcachedCommand.Action": {"GET":0,"SET":1,"ADD":2,"REPLACE":3,"APPEND":4,"PREPEND":5,"INCREMENT":6,"DECREMENT":7,"DELETE":8,"INVALIDATE":9,"FLUSH":10},
+  "quoratepb.ConfChangeStep.Kind": {"ADD_VOTER":0,"ADD_LEARNER":1,"REMOVE":2,"UPDATE":3},
   "etcdserverpb.RangeRequest.SortOrder": {"NONE":0,"ASCEND":1,"DESCEND":2},
   "etcdserverpb.RangeRequest.SortTarget": {"KEY":0,"VERSION":1,"CREATE":2,"MOD":3,"VALUE":4},
   "etcdserverpb.Compare.CompareResult": {"EQUAL":0,"GREATER":1,"LESS":2,"NOT_EQUAL":3},
@@ -1373,23 +1437,19 @@ export const enumDescriptors: Readonly<Record<string, EnumDescriptor>> = {
   "etcdserverpb.AlarmType": {"NONE":0,"NOSPACE":1,"CORRUPT":2},
   "etcdserverpb.AlarmRequest.AlarmAction": {"GET":0,"ACTIVATE":1,"DEACTIVATE":2},
   "etcdserverpb.DowngradeRequest.DowngradeAction": {"VALIDATE":0,"ENABLE":1,"CANCEL":2},
-  "quoratepb.MemcachedCommand.Action": {"GET":0,"SET":1,"ADD":2,"REPLACE":3,"APPEND":4,"PREPEND":5,"INCREMENT":6,"DECREMENT":7,"DELETE":8,"INVALIDATE":9,"FLUSH":10},
-  "quoratepb.ConfChangeStep.Kind": {"ADD_VOTER":0,"ADD_LEARNER":1,"REMOVE":2,"UPDATE":3},
+  "mvccpb.Event.EventType": {"PUT":0,"DELETE":1},
+  "authpb.Permission.Type": {"READ":0,"WRITE":1,"READWRITE":2},
+  "grpc.health.v1.HealthCheckResponse.ServingStatus": {"UNKNOWN":0,"SERVING":1,"NOT_SERVING":2,"SERVICE_UNKNOWN":3},
 };
 
 /** Every service by full name, its methods by name. */
 export const serviceDescriptors: Readonly<
   Record<string, Readonly<Record<string, MethodDescriptor>>>
 > = {
-  "grpc.health.v1.Health": {
-    Check: { request: "grpc.health.v1.HealthCheckRequest", response: "grpc.health.v1.HealthCheckResponse", requestStream: false, responseStream: false },
-    Watch: { request: "grpc.health.v1.HealthCheckRequest", response: "grpc.health.v1.HealthCheckResponse", requestStream: false, responseStream: true },
-  },
-  "grpc.reflection.v1.ServerReflection": {
-    ServerReflectionInfo: { request: "grpc.reflection.v1.ServerReflectionRequest", response: "grpc.reflection.v1.ServerReflectionResponse", requestStream: true, responseStream: true },
-  },
-  "grpc.reflection.v1alpha.ServerReflection": {
-    ServerReflectionInfo: { request: "grpc.reflection.v1.ServerReflectionRequest", response: "grpc.reflection.v1.ServerReflectionResponse", requestStream: true, responseStream: true },
+  "quoratepb.AccessKeys": {
+    AccessKeyCreate: { request: "quoratepb.AccessKeyCreateRequest", response: "quoratepb.AccessKeyCreateResponse", requestStream: false, responseStream: false },
+    AccessKeyList: { request: "quoratepb.AccessKeyListRequest", response: "quoratepb.AccessKeyListResponse", requestStream: false, responseStream: false },
+    AccessKeyDelete: { request: "quoratepb.AccessKeyDeleteRequest", response: "quoratepb.AccessKeyDeleteResponse", requestStream: false, responseStream: false },
   },
   "etcdserverpb.KV": {
     Range: { request: "etcdserverpb.RangeRequest", response: "etcdserverpb.RangeResponse", requestStream: false, responseStream: false },
@@ -1444,6 +1504,16 @@ export const serviceDescriptors: Readonly<
     RoleDelete: { request: "etcdserverpb.AuthRoleDeleteRequest", response: "etcdserverpb.AuthRoleDeleteResponse", requestStream: false, responseStream: false },
     RoleGrantPermission: { request: "etcdserverpb.AuthRoleGrantPermissionRequest", response: "etcdserverpb.AuthRoleGrantPermissionResponse", requestStream: false, responseStream: false },
     RoleRevokePermission: { request: "etcdserverpb.AuthRoleRevokePermissionRequest", response: "etcdserverpb.AuthRoleRevokePermissionResponse", requestStream: false, responseStream: false },
+  },
+  "grpc.health.v1.Health": {
+    Check: { request: "grpc.health.v1.HealthCheckRequest", response: "grpc.health.v1.HealthCheckResponse", requestStream: false, responseStream: false },
+    Watch: { request: "grpc.health.v1.HealthCheckRequest", response: "grpc.health.v1.HealthCheckResponse", requestStream: false, responseStream: true },
+  },
+  "grpc.reflection.v1.ServerReflection": {
+    ServerReflectionInfo: { request: "grpc.reflection.v1.ServerReflectionRequest", response: "grpc.reflection.v1.ServerReflectionResponse", requestStream: true, responseStream: true },
+  },
+  "grpc.reflection.v1alpha.ServerReflection": {
+    ServerReflectionInfo: { request: "grpc.reflection.v1.ServerReflectionRequest", response: "grpc.reflection.v1.ServerReflectionResponse", requestStream: true, responseStream: true },
   },
   "v3electionpb.Election": {
     Campaign: { request: "v3electionpb.CampaignRequest", response: "v3electionpb.CampaignResponse", requestStream: false, responseStream: false },

@@ -4,6 +4,20 @@ import type { FileDescriptor } from "../descriptor.ts";
 
 /** Every file that declares a service, and those that they import, by name. */
 export const fileDescriptors: Readonly<Record<string, FileDescriptor>> = {
+  "access_keys.proto": {
+    imports: ["rpc.proto"],
+    symbols: [
+      "quoratepb.AccessKeyCreateRequest",
+      "quoratepb.AccessKeyCreateResponse",
+      "quoratepb.AccessKeyListRequest",
+      "quoratepb.AccessKeyListResponse",
+      "quoratepb.AccessKeyDescription",
+      "quoratepb.AccessKeyDeleteRequest",
+      "quoratepb.AccessKeyDeleteResponse",
+      "quoratepb.AccessKeys",
+    ],
+    base64: "ChFhY2Nlc3Nfa2V5cy5wcm90bxIJcXVvcmF0ZXBiGglycGMucHJvdG8iLAoWQWNjZXNzS2V5Q3JlYXRlUmVxdWVzdBISCgR1c2VyGAEgASgJUgR1c2VyIncKF0FjY2Vzc0tleUNyZWF0ZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEg4KAmlkGAIgASgJUgJpZBIWCgZzZWNyZXQYAyABKAlSBnNlY3JldCIqChRBY2Nlc3NLZXlMaXN0UmVxdWVzdBISCgR1c2VyGAEgASgJUgR1c2VyIoIBChVBY2Nlc3NLZXlMaXN0UmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISMwoEa2V5cxgCIAMoCzIfLnF1b3JhdGVwYi5BY2Nlc3NLZXlEZXNjcmlwdGlvblIEa2V5cyJZChRBY2Nlc3NLZXlEZXNjcmlwdGlvbhIOCgJpZBgBIAEoCVICaWQSEgoEdXNlchgCIAEoCVIEdXNlchIdCgpjcmVhdGVkX21zGAMgASgEUgljcmVhdGVkTXMiKAoWQWNjZXNzS2V5RGVsZXRlUmVxdWVzdBIOCgJpZBgBIAEoCVICaWQiTwoXQWNjZXNzS2V5RGVsZXRlUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIylAIKCkFjY2Vzc0tleXMSWAoPQWNjZXNzS2V5Q3JlYXRlEiEucXVvcmF0ZXBiLkFjY2Vzc0tleUNyZWF0ZVJlcXVlc3QaIi5xdW9yYXRlcGIuQWNjZXNzS2V5Q3JlYXRlUmVzcG9uc2USUgoNQWNjZXNzS2V5TGlzdBIfLnF1b3JhdGVwYi5BY2Nlc3NLZXlMaXN0UmVxdWVzdBogLnF1b3JhdGVwYi5BY2Nlc3NLZXlMaXN0UmVzcG9uc2USWAoPQWNjZXNzS2V5RGVsZXRlEiEucXVvcmF0ZXBiLkFjY2Vzc0tleURlbGV0ZVJlcXVlc3QaIi5xdW9yYXRlcGIuQWNjZXNzS2V5RGVsZXRlUmVzcG9uc2ViBnByb3RvMw==",
+  },
   "auth.proto": {
     imports: [],
     symbols: [

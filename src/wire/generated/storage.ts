@@ -3,6 +3,7 @@
 import { emptyBytes } from "../../base/index.ts";
 import { type KnownFields, type Reader, sharedReader } from "../reader.ts";
 import { sharedWriter, type Writer } from "../writer.ts";
+import { AccessKeyDeleteRequest } from "./access_keys.ts";
 import { AlarmMember, AlarmRequest, AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseCheckpoint, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, TxnRequest } from "./rpc.ts";
 
 /** quoratepb.Command */
@@ -44,6 +45,8 @@ export interface Command {
     | { readonly kind: "aclDeletion"; readonly value: AclDeletion }
     | { readonly kind: "revisionBump"; readonly value: RevisionBump }
     | { readonly kind: "signOut"; readonly value: SignOut }
+    | { readonly kind: "accessKeyCreate"; readonly value: AccessKeyCreation }
+    | { readonly kind: "accessKeyDelete"; readonly value: AccessKeyDeleteRequest }
     | undefined;
 }
 
@@ -86,6 +89,8 @@ const commandFields: KnownFields = {
     35: "AclDeletion",
     36: "RevisionBump",
     37: "SignOut",
+    38: "AccessKeyCreate",
+    39: "AccessKeyDelete",
   },
 };
 
@@ -107,6 +112,18 @@ export const Command = {
     return sharedWriter.finish();
   },
   encodeTo(message: Command, writer: Writer): void {
+    if (message.body?.kind === "accessKeyDelete") {
+      const mark = writer.mark();
+      AccessKeyDeleteRequest.encodeTo(message.body.value, writer);
+      writer.lengthSince(mark);
+      writer.tag(314);
+    }
+    if (message.body?.kind === "accessKeyCreate") {
+      const mark = writer.mark();
+      AccessKeyCreation.encodeTo(message.body.value, writer);
+      writer.lengthSince(mark);
+      writer.tag(306);
+    }
     if (message.body?.kind === "signOut") {
       const mark = writer.mark();
       SignOut.encodeTo(message.body.value, writer);
@@ -522,6 +539,18 @@ export const Command = {
         case 298: {
           const outer = reader.enter();
           body = { kind: "signOut", value: SignOut.decodeFrom(reader) };
+          reader.leave(outer);
+          break;
+        }
+        case 306: {
+          const outer = reader.enter();
+          body = { kind: "accessKeyCreate", value: AccessKeyCreation.decodeFrom(reader) };
+          reader.leave(outer);
+          break;
+        }
+        case 314: {
+          const outer = reader.enter();
+          body = { kind: "accessKeyDelete", value: AccessKeyDeleteRequest.decodeFrom(reader) };
           reader.leave(outer);
           break;
         }
@@ -3370,12 +3399,14 @@ export const AclUser = {
 /** quoratepb.UserExtension */
 export interface UserExtension {
   readonly acl: AclUser | undefined;
+  readonly accessKeys: readonly AccessKey[];
 }
 
 const userExtensionFields: KnownFields = {
   message: "UserExtension",
   names: {
     100: "Acl",
+    101: "AccessKeys",
   },
 };
 
@@ -3383,6 +3414,7 @@ export const UserExtension = {
   create(partial: Partial<UserExtension> = {}): UserExtension {
     return {
       acl: partial.acl ?? undefined,
+      accessKeys: partial.accessKeys ?? [],
     };
   },
   encode(message: UserExtension): Uint8Array {
@@ -3391,6 +3423,12 @@ export const UserExtension = {
     return sharedWriter.finish();
   },
   encodeTo(message: UserExtension, writer: Writer): void {
+    for (let i = message.accessKeys.length - 1; i >= 0; i--) {
+      const mark = writer.mark();
+      AccessKey.encodeTo(message.accessKeys[i] as AccessKey, writer);
+      writer.lengthSince(mark);
+      writer.tag(810);
+    }
     if (message.acl !== undefined) {
       const mark = writer.mark();
       AclUser.encodeTo(message.acl, writer);
@@ -3404,6 +3442,7 @@ export const UserExtension = {
   },
   decodeFrom(reader: Reader): UserExtension {
     let acl: UserExtension["acl"] = undefined;
+    const accessKeys: AccessKey[] = [];
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -3413,11 +3452,153 @@ export const UserExtension = {
           reader.leave(outer);
           break;
         }
+        case 810: {
+          const outer = reader.enter();
+          accessKeys.push(AccessKey.decodeFrom(reader));
+          reader.leave(outer);
+          break;
+        }
         default:
           reader.unknown(tag, userExtensionFields);
       }
     }
-    return { acl };
+    return { acl, accessKeys };
+  },
+};
+
+/** quoratepb.AccessKey */
+export interface AccessKey {
+  readonly id: string;
+  readonly secret: string;
+  readonly createdMs: number;
+}
+
+const accessKeyFields: KnownFields = {
+  message: "AccessKey",
+  names: {
+    1: "Id",
+    2: "Secret",
+    3: "CreatedMs",
+  },
+};
+
+export const AccessKey = {
+  create(partial: Partial<AccessKey> = {}): AccessKey {
+    return {
+      id: partial.id ?? "",
+      secret: partial.secret ?? "",
+      createdMs: partial.createdMs ?? 0,
+    };
+  },
+  encode(message: AccessKey): Uint8Array {
+    sharedWriter.begin();
+    AccessKey.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AccessKey, writer: Writer): void {
+    if (message.createdMs !== 0) {
+      writer.uint64(message.createdMs);
+      writer.tag(24);
+    }
+    if (message.secret.length > 0) {
+      writer.string(message.secret);
+      writer.tag(18);
+    }
+    if (message.id.length > 0) {
+      writer.string(message.id);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AccessKey {
+    return AccessKey.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AccessKey {
+    let id: AccessKey["id"] = "";
+    let secret: AccessKey["secret"] = "";
+    let createdMs: AccessKey["createdMs"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          id = reader.string();
+          break;
+        case 18:
+          secret = reader.string();
+          break;
+        case 24:
+          createdMs = reader.uint64();
+          break;
+        default:
+          reader.unknown(tag, accessKeyFields);
+      }
+    }
+    return { id, secret, createdMs };
+  },
+};
+
+/** quoratepb.AccessKeyCreation */
+export interface AccessKeyCreation {
+  readonly user: string;
+  readonly key: AccessKey | undefined;
+}
+
+const accessKeyCreationFields: KnownFields = {
+  message: "AccessKeyCreation",
+  names: {
+    1: "User",
+    2: "Key",
+  },
+};
+
+export const AccessKeyCreation = {
+  create(partial: Partial<AccessKeyCreation> = {}): AccessKeyCreation {
+    return {
+      user: partial.user ?? "",
+      key: partial.key ?? undefined,
+    };
+  },
+  encode(message: AccessKeyCreation): Uint8Array {
+    sharedWriter.begin();
+    AccessKeyCreation.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AccessKeyCreation, writer: Writer): void {
+    if (message.key !== undefined) {
+      const mark = writer.mark();
+      AccessKey.encodeTo(message.key, writer);
+      writer.lengthSince(mark);
+      writer.tag(18);
+    }
+    if (message.user.length > 0) {
+      writer.string(message.user);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AccessKeyCreation {
+    return AccessKeyCreation.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AccessKeyCreation {
+    let user: AccessKeyCreation["user"] = "";
+    let key: AccessKeyCreation["key"] = undefined;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          user = reader.string();
+          break;
+        case 18: {
+          const outer = reader.enter();
+          key = AccessKey.decodeFrom(reader);
+          reader.leave(outer);
+          break;
+        }
+        default:
+          reader.unknown(tag, accessKeyCreationFields);
+      }
+    }
+    return { user, key };
   },
 };
 

@@ -413,6 +413,26 @@ export class AuthOldRevisionError extends ClientError {
   }
 }
 
+/** `etcdserver: access key not found` */
+export class AccessKeyNotFoundError extends ClientError {
+  override name = "AccessKeyNotFoundError";
+  declare readonly code: "accessKeyNotFound";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.accessKeyNotFound.status, errorTable.accessKeyNotFound.text, options, "accessKeyNotFound");
+  }
+}
+
+/** `etcdserver: user has too many access keys` */
+export class TooManyAccessKeysError extends ClientError {
+  override name = "TooManyAccessKeysError";
+  declare readonly code: "tooManyAccessKeys";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.tooManyAccessKeys.status, errorTable.tooManyAccessKeys.text, options, "tooManyAccessKeys");
+  }
+}
+
 /** `auth: authentication failed, password was given for no password user` */
 export class NoPasswordUserError extends ClientError {
   override name = "NoPasswordUserError";
@@ -726,6 +746,8 @@ export const errorClasses = {
   invalidAuthToken: InvalidAuthTokenError,
   invalidAuthManagement: InvalidAuthManagementError,
   authOldRevision: AuthOldRevisionError,
+  accessKeyNotFound: AccessKeyNotFoundError,
+  tooManyAccessKeys: TooManyAccessKeysError,
   noPasswordUser: NoPasswordUserError,
   passwordTooLong: PasswordTooLongError,
   verifyOnly: VerifyOnlyError,

@@ -40,6 +40,7 @@ const lease = "etcdserverpb.Lease";
 const cluster = "etcdserverpb.Cluster";
 const maintenance = "etcdserverpb.Maintenance";
 const auth = "etcdserverpb.Auth";
+const accessKeys = "quoratepb.AccessKeys";
 const election = "v3electionpb.Election";
 const lock = "v3lockpb.Lock";
 const health = "grpc.health.v1.Health";
@@ -89,6 +90,9 @@ export const rpcTable: readonly Rpc[] = [
   rpc(auth, "RoleDelete", "root"),
   rpc(auth, "RoleGrantPermission", "root"),
   rpc(auth, "RoleRevokePermission", "root"),
+  rpc(accessKeys, "AccessKeyCreate", "root"),
+  rpc(accessKeys, "AccessKeyList", "root"),
+  rpc(accessKeys, "AccessKeyDelete", "root"),
   rpc(election, "Campaign", "recipe"),
   rpc(election, "Proclaim", "recipe"),
   rpc(election, "Leader", "recipe"),
