@@ -108,6 +108,16 @@ groups:
           summary: "Redis and Memcached data takes more than 85% of its quota on {{ $labels.instance }}"
           description: At 100% their writes fail. Delete keys, raise --quota-data-bytes, or let keys be evicted.
 
+      - alert: QuorateTableQuotaNear
+        expr: >-
+          quorate_dynamodb_size_in_use_bytes > 0.85 * quorate_dynamodb_quota_bytes
+          and quorate_dynamodb_quota_bytes > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "DynamoDB tables take more than 85% of their quota on {{ $labels.instance }}"
+          description: At 100% puts and updates fail. Delete items, tables or their backups, or raise --quota-table-bytes.
+
       - alert: QuorateCertificateExpires
         expr: (quorate_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
         for: 1h
@@ -135,4 +145,4 @@ groups:
         expr: increase(quorate_server_apply_faults_total[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Redis or Memcached clients may have noticed a fault in Quorate on {{ $labels.instance }}: its log tells where"
+          summary: "Redis, Memcached or DynamoDB clients may have noticed a fault in Quorate on {{ $labels.instance }}: its log tells where"

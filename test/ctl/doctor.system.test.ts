@@ -121,6 +121,16 @@ const cases: [string, Draft[], Partial<ClusterFacts>, RegExp][] = [
     /^warning: the data of Redis and Memcached clients takes 85% of its quota on m1/,
   ],
   [
+    "tables near their quota",
+    [
+      { metrics: "quorate_dynamodb_quota_bytes 100\nquorate_dynamodb_size_in_use_bytes 91" },
+      {},
+      {},
+    ],
+    {},
+    /^warning: the tables of DynamoDB clients take 91% of their quota on m1/,
+  ],
+  [
     "expired keys pile up",
     [{ metrics: "quorate_data_expired_keys 30000" }, {}, {}],
     { before: [reading(1, { metrics: "quorate_data_expired_keys 20000" })] },

@@ -1,4 +1,4 @@
-// Checks what Redis and Memcached clients have stored, by the metrics of the members.
+// Checks what Redis, Memcached and DynamoDB clients have stored, by the metrics of the members.
 
 import { type MemberReading, titleOf } from "./cluster-facts.ts";
 import type { Finding } from "./finding.ts";
@@ -12,6 +12,7 @@ export function checkData(
 ): Finding[] {
   return after.flatMap((reading, at) => [
     ...checkQuota(reading),
+    ...checkTableQuota(reading),
     ...checkBacklog(before[at], reading),
   ]);
 }
@@ -34,6 +35,26 @@ function checkQuota({ member, metrics }: MemberReading): Finding[] {
             "delete keys or let them expire: the space is free some seconds later",
             "raise --quota-data-bytes on all members, and maxmemory if it is set",
             "for a cache: redis-cli CONFIG SET maxmemory-policy allkeys-lru",
+          ],
+        },
+      ];
+}
+
+function checkTableQuota({ member, metrics }: MemberReading): Finding[] {
+  const quota = metrics?.sum("quorate_dynamodb_quota_bytes") ?? 0;
+  const size = metrics?.sum("quorate_dynamodb_size_in_use_bytes") ?? 0;
+  return quota <= 0 || size < quotaShareMax * quota
+    ? []
+    : [
+        {
+          severity: "warning",
+          what:
+            `the tables of DynamoDB clients take ${Math.floor((100 * size) / quota)}% of their ` +
+            `quota on ${titleOf(member)}`,
+          cause: "at 100% puts and updates are refused (LimitExceededException); deletes go on",
+          mend: [
+            "delete items, tables, indexes or backups of tables",
+            "raise --quota-table-bytes on all members",
           ],
         },
       ];
