@@ -1,5 +1,5 @@
 // The ports for clients: one for all protocols, or separate ones for gRPC and HTTP, and further
-// ones for monitoring, and for Redis or Memcached clients alone.
+// ones for monitoring, and for Redis, Memcached or DynamoDB clients alone.
 
 import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from "../net/http2/index.ts";
 import type { Logger } from "../base/index.ts";
@@ -16,6 +16,7 @@ import {
   openFilesMax,
   type FrontEnd,
 } from "../net/listener/index.ts";
+import { withBoundPorts } from "./bound-urls.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
 
@@ -41,6 +42,8 @@ interface Entry {
 
 export class ClientPorts {
   readonly #entries: Entry[];
+  readonly #dynamoDb: Entry | undefined;
+  #dynamoDbUrls: readonly string[] = [];
 
   constructor(config: ServerConfig, parts: ClientPortParts) {
     const { grpc, grpcOptions, http, redis, memcached, logger, tls, buffered } = parts;
@@ -57,8 +60,8 @@ export class ClientPorts {
       only,
     });
     const httpFrontEnds = (entrance: HttpEndpoint): FrontEnd[] => [
-      createGrpcServer("direct", { ...grpcOptions, onHttpRequest: entrance.handle }),
-      new Http1FrontEnd(entrance.server),
+      createGrpcServer("direct", { ...grpcOptions, ...httpOptionsOf(entrance) }),
+      new Http1FrontEnd(entrance.server, entrance.direct),
     ];
     const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = config;
     const shared = [
@@ -68,7 +71,7 @@ export class ClientPorts {
     ].filter((frontEnd) => frontEnd !== undefined);
     this.#entries = isSplit(config)
       ? [entry(listenClientUrls, shared), entry(listenClientHttpUrls, httpFrontEnds(http))]
-      : [entry(listenClientUrls, [...shared, new Http1FrontEnd(http.server)])];
+      : [entry(listenClientUrls, [...shared, new Http1FrontEnd(http.server, http.direct)])];
     for (const [urls, only] of [
       [config.listenRedisUrls, redis],
       [config.listenMemcachedUrls, memcached],
@@ -80,6 +83,15 @@ export class ClientPorts {
     if (listenMetricsUrls.length > 0) {
       this.#entries.push(entry(listenMetricsUrls, httpFrontEnds(http.monitoring)));
     }
+    if (http.dynamoDb !== undefined && config.listenDynamoDbUrls.length > 0) {
+      this.#dynamoDb = entry(config.listenDynamoDbUrls, httpFrontEnds(http.dynamoDb));
+      this.#entries.push(this.#dynamoDb);
+    }
+  }
+
+  /** Those for DynamoDB clients alone, with the ports that were got. */
+  get dynamoDbUrls(): readonly string[] {
+    return this.#dynamoDbUrls;
   }
 
   /** As of ClientPort, of all. */
@@ -89,17 +101,23 @@ export class ClientPorts {
 
   /**
    * Rejects with ListenError when an address cannot be had. Resolves with the port that each
-   * address got, by host and port as they were asked for.
+   * client URL got, by host and port as they were asked for.
    */
   async listen(): Promise<ReadonlyMap<string, number>> {
-    const got = new Map<string, number>();
-    for (const { port, urls, only } of this.#entries) {
+    let ofClients: ReadonlyMap<string, number> | undefined;
+    for (const entry of this.#entries) {
+      const { port, urls, only } = entry;
+      const got = new Map<string, number>();
       for (const address of addressesOf(urls)) {
         const bound = await port.listen({ ...address, only });
         got.set(`${address.host} ${address.port}`, bound.port);
       }
+      ofClients ??= got;
+      if (entry === this.#dynamoDb) {
+        this.#dynamoDbUrls = urls.flatMap((url) => withBoundPorts([url.text], [url], got));
+      }
     }
-    return got;
+    return ofClients ?? new Map();
   }
 
   /** As ClientPort.abort, of all. */
@@ -111,6 +129,11 @@ export class ClientPorts {
   async close(graceMs: number): Promise<void> {
     await Promise.all(this.#entries.map(({ port }) => port.close(graceMs)));
   }
+}
+
+/** Lets a gRPC server answer the plain requests of `entrance` over HTTP/2. */
+export function httpOptionsOf(entrance: HttpEndpoint): Partial<GrpcServerOptions> {
+  return { onHttpRequest: entrance.handle, httpBodyRule: entrance.bodyRule };
 }
 
 /** Says so when the process may not open as many files as there may be connections. */

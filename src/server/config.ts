@@ -29,7 +29,7 @@ export interface AuthConfig {
 
 /** TLS, and who may connect. */
 export interface SecurityConfig {
-  /** Without users, refuses remote Redis and Memcached clients; with users, verifies peers. */
+  /** Without users, refuses remote clients but etcd's; with users, verifies peers. */
   readonly protectedMode: boolean;
   /** Of the ports of clients; undefined when no certificate was asked for. */
   readonly clientTls: TlsSettings | undefined;
@@ -52,6 +52,8 @@ export interface ClusterConfig {
   readonly listenRedisUrls: readonly ServerUrl[];
   /** For Memcached clients alone. */
   readonly listenMemcachedUrls: readonly ServerUrl[];
+  /** For DynamoDB clients alone. */
+  readonly listenDynamoDbUrls: readonly ServerUrl[];
   readonly listenPeerUrls: readonly ServerUrl[];
   /**
    * Sorted; empty only if it was set so. Port 0 stands for the one that was got where the same
@@ -74,6 +76,7 @@ export function clientListenUrls(config: ClusterConfig): readonly ServerUrl[] {
     ...config.listenMetricsUrls,
     ...config.listenRedisUrls,
     ...config.listenMemcachedUrls,
+    ...config.listenDynamoDbUrls,
   ];
 }
 
@@ -145,6 +148,8 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   readonly redisOnClientUrls: boolean;
   /** And Memcached clients. */
   readonly memcachedOnClientUrls: boolean;
+  /** And DynamoDB clients, where they serve HTTP. */
+  readonly dynamoDbOnClientUrls: boolean;
   /** Redis clients are shown a single master, whichever member they ask. */
   readonly redisStandalone: boolean;
   readonly grpcServer: "direct" | "grpc-js";

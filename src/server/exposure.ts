@@ -13,6 +13,8 @@ export type ExposedConfig = Pick<
   | "listenClientHttpUrls"
   | "listenRedisUrls"
   | "listenMemcachedUrls"
+  | "listenDynamoDbUrls"
+  | "dynamoDbOnClientUrls"
   | "clientTls"
   | "jsonGateway"
   | "corsOrigins"
@@ -26,6 +28,7 @@ export function warnOfExposure(config: ExposedConfig, logger: Logger): void {
     ...listenClientHttpUrls,
     ...listenRedisUrls,
     ...listenMemcachedUrls,
+    ...config.listenDynamoDbUrls,
   ].filter((url) => !isUnixSocket(url) && !asksForCertificate(url, config.clientTls));
   const reachable = open.filter(({ host }) => host !== "localhost" && !isLoopback(host));
   if (reachable.length > 0) {
@@ -39,8 +42,11 @@ export function warnOfExposure(config: ExposedConfig, logger: Logger): void {
   }
   // Where HTTP has addresses of its own, the others serve protocols that no page can speak.
   const httpUrls = listenClientHttpUrls.length > 0 ? listenClientHttpUrls : listenClientUrls;
-  const isServed = open.some((url) => httpUrls.includes(url));
-  if (isServed && config.jsonGateway && config.corsOrigins.includes("*")) {
+  const forPages = [
+    ...(config.jsonGateway || config.dynamoDbOnClientUrls ? httpUrls : []),
+    ...config.listenDynamoDbUrls,
+  ];
+  if (open.some((url) => forPages.includes(url)) && config.corsOrigins.includes("*")) {
     logger.warn(
       { "close-with": "--cors=ORIGIN in place of *" },
       "there are no users: any web page can read and change every key through a browser that " +

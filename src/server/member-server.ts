@@ -20,11 +20,12 @@ import type { PeerTransport } from "../peer/index.ts";
 import { Admission } from "../admission/index.ts";
 import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
 import { type HeldPeerPort, holdPeerPort, withBoundPorts } from "./bound-urls.ts";
-import { ClientPorts, isSplit } from "./client-ports.ts";
+import { ClientPorts, httpOptionsOf, isSplit } from "./client-ports.ts";
 import { makeKeyspaceFrontEnds } from "./keyspace-front-ends.ts";
 import { preloadFiles } from "./preload-files.ts";
 import type { InitialMember, ServerConfig } from "./config.ts";
 import { dashboardOptions } from "./dashboard.ts";
+import { dynamoDbOptions } from "./dynamodb.ts";
 import { warnOfExposure } from "./exposure.ts";
 import { registerGates } from "./feature-gates.ts";
 import { drainWrites, drainWritesMs } from "./drain-writes.ts";
@@ -198,6 +199,7 @@ export class MemberServer {
         ? { services: this.#api.services, onCallEnd: this.#api.onCallEnd, buffered, largeReplies }
         : undefined,
       dashboard: dashboardOptions(config, this.#node, this.#admission, this.#clock, rng),
+      dynamoDb: dynamoDbOptions(config, this.#admission, registry),
       access: {
         corsOrigins: config.corsOrigins,
         hostNames: config.hostNamesAllowed,
@@ -261,6 +263,10 @@ export class MemberServer {
   /** As advertised, with the ports that were got. */
   get clientUrls(): readonly string[] {
     return this.#clientUrls;
+  }
+
+  get dynamoDbUrls(): readonly string[] {
+    return this.#ports.dynamoDbUrls;
   }
 
   get peerUrls(): readonly string[] {
@@ -372,7 +378,7 @@ export class MemberServer {
       onCallEnd: this.#api.onCallEnd,
       logger: this.#logger,
       onTraffic: this.#api.onTraffic,
-      onHttpRequest: isSplit(config) ? undefined : this.#http.handle,
+      ...(isSplit(config) ? undefined : httpOptionsOf(this.#http)),
     };
   }
 

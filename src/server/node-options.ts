@@ -52,6 +52,10 @@ export interface NodeOptions {
   readonly clientUrls?: string | readonly string[] | undefined;
   /** The addresses that the member list gives to clients, if they differ from `clientUrls`. */
   readonly advertiseClientUrls?: string | readonly string[] | undefined;
+  /** True by default: `clientUrls` serve DynamoDB clients too. */
+  readonly dynamoDb?: boolean | undefined;
+  /** Further addresses, for DynamoDB clients alone; none by default. */
+  readonly dynamoDbUrls?: string | readonly string[] | undefined;
   /**
    * Where members connect; "http://127.0.0.1:0" by default. Members of a cluster need a fixed port.
    */
@@ -65,8 +69,9 @@ export interface NodeOptions {
     | { readonly client?: TlsFiles | undefined; readonly peer?: TlsFiles | undefined }
     | undefined;
   /**
-   * True by default: without users, Redis and Memcached clients are served only on loopback or with
-   * a trusted certificate. With users, members that have no certificates are verified by dialback.
+   * True by default: without users, Redis, Memcached and DynamoDB clients are served only on
+   * loopback or with a trusted certificate. With users, members that have no certificates are
+   * verified by dialback.
    */
   readonly protectedMode?: boolean | undefined;
   /** Origins of foreign web pages that may call over HTTP; none by default, `["*"]` for all. */
@@ -109,6 +114,8 @@ const known: ReadonlySet<string> = new Set<keyof NodeOptions>([
   "memory",
   "clientUrls",
   "advertiseClientUrls",
+  "dynamoDb",
+  "dynamoDbUrls",
   "peerUrls",
   "advertisePeerUrls",
   "cluster",
@@ -145,6 +152,7 @@ export function configOf(options: NodeOptions): ServerConfig {
   const peerTls = tlsOf("peer", options.tls?.peer);
   const cluster = clusterOf(options, name);
   checkSchemes("clientUrls", cluster.listenClientUrls, clientTls);
+  checkSchemes("dynamoDbUrls", cluster.listenDynamoDbUrls, clientTls);
   checkSchemes("peerUrls", cluster.listenPeerUrls, peerTls);
   return {
     name,
@@ -163,6 +171,7 @@ export function configOf(options: NodeOptions): ServerConfig {
     memoryBudgetBytes: budgetOf(options.memoryBudgetBytes),
     autoCompaction: compactionOf(options.autoCompaction),
     ...fixed,
+    dynamoDbOnClientUrls: options.dynamoDb !== false,
     protectedMode: options.protectedMode !== false,
     corsOrigins: originsOf(options.corsOrigins ?? []),
   };
@@ -247,6 +256,9 @@ function clusterOf(options: NodeOptions, name: string): ClusterConfig {
     listenMetricsUrls: [],
     listenRedisUrls: [],
     listenMemcachedUrls: [],
+    listenDynamoDbUrls: [options.dynamoDbUrls ?? []]
+      .flat()
+      .flatMap((url) => listenUrls("dynamoDbUrls", url)),
     listenPeerUrls,
     advertiseClientUrls: advertised(
       "advertiseClientUrls",
@@ -326,7 +338,7 @@ function checkSchemes(
 ): void {
   const secure = urls.find(({ scheme }) => scheme === "https");
   if (secure !== undefined && tls === undefined) {
-    const role = option === "clientUrls" ? "client" : "peer";
+    const role = option === "peerUrls" ? "peer" : "client";
     throw new ConfigError(`${option}: ${secure.text} needs tls.${role}`);
   }
 }

@@ -39,6 +39,11 @@ export class EmbeddedNode implements AsyncDisposable {
     return this.#server.clientUrls;
   }
 
+  /** The URLs of the option `dynamoDbUrls`, with the real port numbers. */
+  get dynamoDbUrls(): readonly string[] {
+    return this.#server.dynamoDbUrls;
+  }
+
   /** The URLs for other members. */
   get peerUrls(): readonly string[] {
     return this.#server.peerUrls;

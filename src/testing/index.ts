@@ -6,6 +6,11 @@
 //   await client.put(...);   // served by the two that are left
 //   await old.start();       // comes back with what it had
 //
+// Redis, Memcached and DynamoDB clients connect to the same addresses:
+//
+//   await using node = await startTestNode();
+//   const client = new DynamoDBClient(node.dynamoDbConfig);
+//
 // The members run the real code, with real sockets, but in this process, with disks in memory and
 // with shorter timeouts than a server's. cluster.ts is the cluster, member.ts one member, and
 // links.ts the connections between members.
@@ -21,5 +26,6 @@
 // that blocks the thread longer than the election timeout causes a change of the leader.
 
 export { startTestCluster, startTestNode, TestCluster } from "./cluster.ts";
+export type { DynamoDbConfig } from "./dynamodb.ts";
 export { TestMember } from "./member.ts";
 export type { TestNodeOptions } from "./member.ts";

@@ -3,6 +3,7 @@
 import type { Logger } from "../base/index.ts";
 import { configOf, type MemberServer, type NodeStatus, startServer } from "../server/index.ts";
 import { MemoryDisk } from "../storage/index.ts";
+import { type DynamoDbConfig, dynamoDbConfigOf } from "./dynamodb.ts";
 import type { Links } from "./links.ts";
 
 /** Options for all members. */
@@ -49,6 +50,11 @@ export class TestMember implements AsyncDisposable {
   /** "127.0.0.1:<port>", for clients that take addresses without a scheme. */
   get endpoint(): string {
     return this.clientUrl.slice("http://".length);
+  }
+
+  /** For `new DynamoDBClient(...)` of AWS's SDK: this member, a region, and dummy credentials. */
+  get dynamoDbConfig(): DynamoDbConfig {
+    return dynamoDbConfigOf(this.clientUrl);
   }
 
   get running(): boolean {

@@ -6,6 +6,7 @@ import { beforeAll, expect, it } from "vitest";
 import { askRedis, levelOf } from "./ask-member.ts";
 import { newestFeatureLevel } from "../../src/base/index.ts";
 import { connect, keyBytes } from "../../src/client/transport/index.ts";
+import { RawDynamoDb } from "../protocols/dynamodb/support.ts";
 import { KvClient } from "../support/kv-client.ts";
 import { ClusterProcesses, type MemberProcess, serverCommand } from "../support/processes.ts";
 import { buildRelease, firstRelease, lastRelease } from "../support/released.ts";
@@ -90,9 +91,17 @@ it("upgrades 0.2.0 under writes of Redis, Lua, ACL, Memcached and etcd's clients
   // Until the last one is upgraded, there is a way back.
   await replace(first, lastCommand, "SIGKILL");
   await replace(first, serverCommand, "SIGTERM");
+  const tables = new RawDynamoDb(`http://${first.endpoint}`);
+  expect(await tables.refusal("ListTables")).toEqual({
+    type: "ServiceUnavailable",
+    message: expect.stringContaining("once all members run Quorate 0.3.0"),
+  });
+  await using client = connect({ endpoints: [first.endpoint] });
+  await expect(client.accessKeyCreate({ user: "root" })).rejects.toThrow("being upgraded");
   expect(await levels()).toEqual([31, 31, 31]);
   await replace(third, serverCommand, "SIGKILL");
   await expect.poll(levels).toEqual(members.map(() => newestFeatureLevel));
+  expect(await tables.call("ListTables")).toEqual({ TableNames: [] });
   await Promise.all([keys.stop(), data.stop()]);
 
   const reader = new KvClient(first.endpoint);

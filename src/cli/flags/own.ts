@@ -32,7 +32,7 @@ export const ownFlags: readonly Flag[] = [
     "bool",
     "true",
     "works",
-    "Without users, refuse remote Redis and Memcached clients; with users, unverified members.",
+    "Without users, refuse remote Redis, Memcached and DynamoDB clients; with users, unverified members.",
   ),
   row(
     "max-connections",
@@ -122,6 +122,14 @@ export const ownFlags: readonly Flag[] = [
     "",
     "works",
     "Further addresses, for Memcached clients alone, such as http://127.0.0.1:11211.",
+  ),
+  row("dynamodb", "bool", "true", "works", "Serve DynamoDB clients on --listen-client-urls too."),
+  row(
+    "listen-dynamodb-urls",
+    "urls",
+    "",
+    "works",
+    "Further addresses, for DynamoDB clients alone, such as http://127.0.0.1:8000.",
   ),
   row(
     "client-cert-allowed-cn",

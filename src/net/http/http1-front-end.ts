@@ -3,7 +3,8 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FrontEnd } from "../listener/index.ts";
+import type { FrontEnd, UnreadWatch } from "../listener/index.ts";
+import { DirectConnections, type DirectRoute } from "./direct-connection.ts";
 
 /** How often idle connections are closed during shutdown. */
 const idleCheckMs = 20;
@@ -13,9 +14,12 @@ export class Http1FrontEnd implements FrontEnd {
   readonly boundsUnreadBytes = true;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  readonly #direct: DirectConnections | undefined;
 
-  constructor(server: Server) {
+  /** `server` must answer the requests of `direct` too. */
+  constructor(server: Server, direct?: DirectRoute) {
     this.#server = server;
+    this.#direct = direct && new DirectConnections(direct, (socket) => this.#serve(socket));
     // A node:http server starts its header and request timeouts when it listens. This one never
     // does, so the event is emitted here; otherwise a slow client could hold its connection for
     // ever.
@@ -27,15 +31,24 @@ export class Http1FrontEnd implements FrontEnd {
     return first >= 0x41 && first <= 0x5a;
   }
 
-  accept(socket: Socket): void {
+  accept(socket: Socket, unread: UnreadWatch): void {
     this.#sockets.add(socket);
     socket.once("close", () => this.#sockets.delete(socket));
+    if (this.#direct === undefined) {
+      this.#serve(socket);
+    } else {
+      this.#direct.accept(socket, unread);
+    }
+  }
+
+  #serve(socket: Socket): void {
     this.#server.emit("connection", socket);
     socket.resume();
   }
 
   async close(): Promise<void> {
     this.#server.close();
+    this.#direct?.endAll();
     // Polls, since a keep-alive connection becomes idle only when its request is answered.
     while (this.#sockets.size > 0) {
       this.#server.closeIdleConnections();

@@ -32,15 +32,13 @@ class Upload implements Holder {
 }
 
 export class RequestBodies {
-  readonly #bytesMax: number;
   readonly #total: BufferedTotal;
   readonly #budget: ReceiveBudget;
   /** Each with the callback that resumes it. */
   readonly #uploads = new Map<Upload, () => void>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(bytesMax: number, total: BufferedTotal, budget: ReceiveBudget) {
-    this.#bytesMax = bytesMax;
+  constructor(total: BufferedTotal, budget: ReceiveBudget) {
     this.#total = total;
     this.#budget = budget;
   }
@@ -51,6 +49,7 @@ export class RequestBodies {
    */
   read(
     request: IncomingMessage,
+    bytesMax: number,
     watched: WatchedSocket | undefined,
     use: (body: Buffer | undefined) => Promise<void>,
   ): void {
@@ -59,7 +58,7 @@ export class RequestBodies {
     let upload: Upload | undefined;
     const finish = (): void => {
       request.off("data", take).off("end", finish);
-      const done = use(length > this.#bytesMax ? undefined : Buffer.concat(chunks, length));
+      const done = use(length > bytesMax ? undefined : Buffer.concat(chunks, length));
       chunks.length = 0;
       if (upload !== undefined) {
         this.#budget.countUntil(done, length);
@@ -69,22 +68,22 @@ export class RequestBodies {
     const take = (chunk: Buffer): void => {
       chunks.push(chunk);
       length += chunk.length;
-      if (length > this.#bytesMax) {
+      if (length > bytesMax) {
         finish();
       } else if (length > countedBytesMin) {
-        upload ??= this.#begin(request, watched);
+        upload ??= this.#begin(request, bytesMax, watched);
         upload.share.set(length);
       }
     };
     request.on("data", take).on("end", finish);
   }
 
-  #begin(request: IncomingMessage, watched: WatchedSocket | undefined): Upload {
+  #begin(request: IncomingMessage, bytesMax: number, watched: WatchedSocket | undefined): Upload {
     const upload = new Upload(this.#total, watched);
-    const announcedBytes = Number(request.headers["content-length"] ?? this.#bytesMax);
+    const announcedBytes = Number(request.headers["content-length"] ?? bytesMax);
     const grant = (): void => {
       upload.paceMs = performance.now();
-      this.#budget.countArriving(upload, Math.min(announcedBytes, this.#bytesMax));
+      this.#budget.countArriving(upload, Math.min(announcedBytes, bytesMax));
       request.resume();
     };
     this.#uploads.set(upload, grant);

@@ -4,11 +4,11 @@
 import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { TLSSocket } from "node:tls";
-import type { Logger } from "../../base/index.ts";
-import type { HttpReply } from "../http2/contract.ts";
-import { ReceiveBudget } from "../listener/index.ts";
+import { type Logger, ownValue } from "../../base/index.ts";
+import type { BodyRule, HttpReply, PeerInfo } from "../http2/contract.ts";
+import { peerOf, ReceiveBudget } from "../listener/index.ts";
 import { type ConnectionBounds, HttpConnections } from "./connections.ts";
+import { keepAliveSeconds } from "./direct-connection.ts";
 import type { PiecewiseWriter, SendPiece } from "./piecewise-writer.ts";
 import { type HttpAnswer, type HttpRequest, errorReply } from "./reply.ts";
 import { RequestBodies } from "./request-bodies.ts";
@@ -18,7 +18,7 @@ import { ResponseSink } from "./response-sink.ts";
 const limits = {
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,
-  keepAliveTimeoutMs: 65_000,
+  keepAliveTimeoutMs: keepAliveSeconds * 1_000,
   connectionsCheckingIntervalMs: 5_000,
   headerBytesMax: 16 * 1024,
   headersMax: 100,
@@ -36,19 +36,18 @@ export interface HttpHandlers {
   readonly handle: (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
   /** Upgrades the connection to a WebSocket, or returns an error reply. */
   readonly openWebSocket?: (request: HttpRequest, upgrade: Upgrade) => HttpReply | undefined;
+  readonly bodyRule?: BodyRule | undefined;
 }
 
+const tooLarge = errorReply(413, "Request Entity Too Large");
+
 export function createHttpServer(
-  { handle, openWebSocket }: HttpHandlers,
+  { handle, openWebSocket, bodyRule }: HttpHandlers,
   bodyBytesMax: number,
   logger: Logger,
   bounds: ConnectionBounds,
 ): Server {
-  const bodies = new RequestBodies(
-    bodyBytesMax,
-    bounds.buffered,
-    new ReceiveBudget(bounds.requestWaits),
-  );
+  const bodies = new RequestBodies(bounds.buffered, new ReceiveBudget(bounds.requestWaits));
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
     const fail = (error: unknown): void => {
       logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
@@ -59,8 +58,15 @@ export function createHttpServer(
       }
     };
     const earlierReplies = connections.enqueue(response);
-    bodies.read(request, connections.watchedOf(response), (body) =>
-      serve(connections, handle, earlierReplies, body, response).catch(fail),
+    const rule = bodyRule && bodyRule.header in request.headers ? bodyRule : undefined;
+    bodies.read(
+      request,
+      rule?.bytesMax ?? bodyBytesMax,
+      connections.watchedOf(response),
+      (body) => {
+        const received = body ?? rule?.refuse() ?? tooLarge;
+        return serve(connections, handle, earlierReplies, received, response).catch(fail);
+      },
     );
   };
   const server = createServer(
@@ -161,18 +167,19 @@ function lastResponse(request: IncomingMessage, socket: Duplex): ServerResponse 
   return response;
 }
 
+/** `body` is the refusal for one that is too large. */
 async function serve(
   connections: HttpConnections,
   handler: HttpHandlers["handle"],
   earlierReplies: Promise<void> | undefined,
-  body: Buffer | undefined,
+  body: Buffer | HttpReply,
   response: ServerResponse,
 ): Promise<void> {
   const request = response.req;
   await earlierReplies;
-  if (body === undefined) {
+  if (!Buffer.isBuffer(body)) {
     response.shouldKeepAlive = false;
-    connections.send(response, errorReply(413, "Request Entity Too Large"));
+    connections.send(response, body);
     return;
   }
   await connections.input.turn();
@@ -188,6 +195,9 @@ async function serve(
   }
 }
 
+/** Reading a certificate takes longer than most requests. */
+const peers = new WeakMap<Socket, PeerInfo>();
+
 function toHttpRequest(
   request: IncomingMessage,
   body: Buffer,
@@ -200,15 +210,11 @@ function toHttpRequest(
     path: (request.url ?? "/").replace(/^https?:\/\/[^/?]*\/?/i, "/"),
     authority: headers.host ?? "",
     header: (name) => {
-      const value = headers[name];
+      const value = ownValue(headers, name);
       return Array.isArray(value) ? value[0] : value;
     },
     body,
-    peer: {
-      address: `${socket.remoteAddress ?? ""}:${socket.remotePort ?? 0}`,
-      certificateCommonName: undefined,
-      isEncrypted: socket instanceof TLSSocket,
-    },
+    peer: peers.getOrInsertComputed(socket, peerOf),
     onClosed: (callback) => {
       response.once("close", () => {
         if (!response.writableFinished) {

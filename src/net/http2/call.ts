@@ -11,6 +11,7 @@ import { type GrpcStatus, grpcStatus } from "../../base/index.ts";
 import type { BufferedShare, LargeReplies } from "../listener/index.ts";
 import type { Backpressure } from "./backpressure.ts";
 import {
+  type BodyRule,
   type CallContext,
   type HttpAnswer,
   type HttpRequest,
@@ -28,6 +29,7 @@ export interface CallOwner {
   readonly peer: PeerInfo;
   readonly messageBytesMax: number;
   readonly bodyBytesMax: number;
+  readonly bodyRule: BodyRule | undefined;
   readonly share: BufferedShare;
   readonly sender: Sender;
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;

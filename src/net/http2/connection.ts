@@ -64,6 +64,7 @@ export class Connection implements CallOwner {
   readonly closed = new ClosedStreams();
   readonly messageBytesMax: number;
   readonly bodyBytesMax: number;
+  readonly bodyRule: CallOwner["bodyRule"];
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
   nowMs: number;
   /** Within a chunk nobody is asked to flush: whoever handed it in does so at its end. */
@@ -95,6 +96,7 @@ export class Connection implements CallOwner {
     this.#idleSinceMs = nowMs;
     this.messageBytesMax = options.receiveMessageBytesMax;
     this.bodyBytesMax = options.httpBodyBytesMax ?? this.messageBytesMax;
+    this.bodyRule = options.httpBodyRule;
     this.answerHttp = options.onHttpRequest;
     this.largeReplies = options.largeReplies;
     this.guard = new FloodGuard(limits, options.keepAliveMinTimeMs);

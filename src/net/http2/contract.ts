@@ -163,11 +163,20 @@ export interface HttpSink {
 
 export type HttpAnswer = HttpReply | HttpStreamingReply;
 
+/** Another limit on the bodies of requests that have a certain header. */
+export interface BodyRule {
+  readonly header: string;
+  readonly bytesMax: number;
+  /** The reply to a larger one. */
+  readonly refuse: () => HttpReply;
+}
+
 export interface GrpcServerOptions {
   /** Largest request message, bytes. */
   readonly receiveMessageBytesMax: number;
   /** The same for the body of a request that is not gRPC, if that may be larger. */
   readonly httpBodyBytesMax?: number | undefined;
+  readonly httpBodyRule?: BodyRule | undefined;
   readonly concurrentStreamsMax: number;
   /** Long-lived calls beyond that, of all connections together. For the direct server alone. */
   readonly extraStreamsMax?: number | undefined;

@@ -4,7 +4,7 @@
 import { grpcStatus } from "../../base/index.ts";
 import { countedBytesMin } from "../listener/index.ts";
 import { Call } from "./call.ts";
-import type { HttpAnswer, HttpReply, HttpRequest, HttpSink } from "./contract.ts";
+import type { BodyRule, HttpAnswer, HttpReply, HttpRequest, HttpSink } from "./contract.ts";
 import { rpcErrorFrom } from "./grpc/handler-error.ts";
 import { headerValue } from "./request-head.ts";
 
@@ -20,6 +20,7 @@ export class HttpExchange extends Call {
   /** By the handler: a large body, and what it has yet to write. */
   #heldBytes = 0;
   #onDrain: (() => void) | undefined;
+  #rule: BodyRule | undefined;
 
   override get unreadBytes(): number {
     return this.partsBytes + this.#heldBytes;
@@ -27,17 +28,27 @@ export class HttpExchange extends Call {
 
   open(): void {
     const { contentLength } = this.head;
+    const { bodyRule } = this.owner;
+    this.#rule = bodyRule && this.metadata(bodyRule.header) !== undefined ? bodyRule : undefined;
     if (!this.#isTooLarge) {
       this.owner.messageBegun(this, contentLength);
     } else if (contentLength > skippedBytesMax) {
-      this.#answer(tooLarge);
+      this.#refuseBody();
     } else {
       this.owner.consumed(this, contentLength);
     }
   }
 
   get #isTooLarge(): boolean {
-    return this.head.contentLength > this.owner.bodyBytesMax;
+    return this.head.contentLength > this.#bodyBytesMax;
+  }
+
+  get #bodyBytesMax(): number {
+    return this.#rule?.bytesMax ?? this.owner.bodyBytesMax;
+  }
+
+  #refuseBody(): void {
+    this.#answer(this.#rule?.refuse() ?? tooLarge);
   }
 
   /** Plain HTTP has no deadlines. */
@@ -47,8 +58,8 @@ export class HttpExchange extends Call {
     if (this.#isTooLarge) {
       return;
     }
-    if (this.#bodyBytes + end - start > this.owner.bodyBytesMax) {
-      this.#answer(tooLarge);
+    if (this.#bodyBytes + end - start > this.#bodyBytesMax) {
+      this.#refuseBody();
       return;
     }
     // A copy, so that one byte of body does not keep a whole chunk of the connection.
@@ -81,7 +92,7 @@ export class HttpExchange extends Call {
 
   protected inputEnded(): void {
     if (this.#isTooLarge) {
-      this.#answer(tooLarge);
+      this.#refuseBody();
       return;
     }
     const { answerHttp } = this.owner;

@@ -9,6 +9,8 @@ export interface PeerInfo {
   readonly certificateCommonName: string | undefined;
   /** The connection is TLS; undefined where that is not known. */
   readonly isEncrypted?: boolean | undefined;
+  /** As the function of that name says; undefined where that is not known. */
+  readonly isLocalOrCertified?: boolean | undefined;
 }
 
 /** Whether it comes over loopback or a unix socket, or has shown a trusted certificate. */
@@ -28,9 +30,12 @@ export function isLoopback(address: string): boolean {
 export function peerOf(socket: Socket): PeerInfo {
   const address = `${socket.remoteAddress ?? ""}:${socket.remotePort ?? 0}`;
   const isEncrypted = socket instanceof TLSSocket;
-  if (!isEncrypted || !socket.authorized) {
-    return { address, certificateCommonName: undefined, isEncrypted };
-  }
-  const name: string | string[] | undefined = socket.getPeerCertificate().subject?.CN;
-  return { address, certificateCommonName: Array.isArray(name) ? name[0] : name, isEncrypted };
+  const name: string | string[] | undefined =
+    isEncrypted && socket.authorized ? socket.getPeerCertificate()?.subject?.CN : undefined;
+  return {
+    address,
+    certificateCommonName: Array.isArray(name) ? name[0] : name,
+    isEncrypted,
+    isLocalOrCertified: isLocalOrCertified(socket),
+  };
 }

@@ -2,11 +2,12 @@
 //
 // Probes, load balancers and Prometheus find health, readiness, version and metrics here, as in
 // etcd. POST /v3/... is etcd's JSON gateway, and /dashboard the dashboard. Unknown paths are
-// answered with 404 and other methods with 405, in Go's words.
+// answered with 404 and other methods with 405, in Go's words. Requests with the header
+// X-Amz-Target are DynamoDB's, whatever their path.
 //
 // Rules:
-// - Only the gateway changes anything, and only through the services, whose checks and errors are
-//   those of gRPC.
+// - Only DynamoDB's API and the gateway change anything. The gateway calls the services, whose
+//   checks and errors are those of gRPC.
 // - The origin and the host name of a request are checked first.
 // - Addresses for monitoring serve only health and /metrics, under any host name.
 // - WebSockets work only over HTTP/1.1.
@@ -14,7 +15,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Server } from "node:http";
 import type { Logger, WaitMeter } from "../../base/index.ts";
-import type { HttpReply, HttpRequest } from "../../net/http2/contract.ts";
+import type { BodyRule, HttpReply, HttpRequest } from "../../net/http2/contract.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import { BufferedTotal, type UnreadLimits } from "../../net/listener/index.ts";
 import {
@@ -22,6 +23,7 @@ import {
   type AccessLists,
   AccessRules,
   createHttpServer,
+  type DirectRoute,
   type HttpHandlers,
   type HttpAnswer,
   errorReply,
@@ -33,7 +35,9 @@ import {
   type HttpSink,
 } from "../../net/http/index.ts";
 import { DashboardData, type DashboardOptions, dashboardReply } from "../../dashboard/index.ts";
+import { bodyRule, type DynamoDbService } from "../../protocols/dynamodb/index.ts";
 import { Gateway, type GatewayOptions, serveWebSocket } from "../../protocols/etcd/index.ts";
+import { DynamoDbRoutes } from "./dynamodb-routes.ts";
 import { HealthChecks } from "./health.ts";
 import type { PrometheusRegistry } from "../metrics/prometheus-registry.ts";
 import { variablesReply } from "./variables.ts";
@@ -50,6 +54,8 @@ export interface HttpOptions {
   readonly gateway?: GatewayOptions | undefined;
   /** What the dashboard shows. It needs the gateway; undefined turns it off. */
   readonly dashboard?: DashboardOptions | undefined;
+  /** `isShared`: the addresses of all paths serve it too. */
+  readonly dynamoDb?: { readonly service: DynamoDbService; readonly isShared: boolean } | undefined;
   /** What is shared with the gRPC server. */
   readonly buffered?: BufferedTotal | undefined;
   /** Counts the time for which large requests wait. */
@@ -66,11 +72,15 @@ export interface HttpEndpoint {
   readonly handle: (request: HttpRequest) => Promise<HttpAnswer>;
   /** For an Http1FrontEnd: what comes over HTTP/1.1. */
   readonly server: Server;
+  readonly direct: DirectRoute | undefined;
+  readonly bodyRule: BodyRule | undefined;
 }
 
 export interface HttpFrontEnd extends HttpEndpoint {
   /** Health and metrics alone, for addresses of their own. */
   readonly monitoring: HttpEndpoint;
+  /** DynamoDB's API alone, likewise. */
+  readonly dynamoDb: HttpEndpoint | undefined;
   /** Stops what it samples; connections are the client port's to close. */
   close(): void;
 }
@@ -105,18 +115,31 @@ export function createHttpFrontEnd(options: HttpOptions): HttpFrontEnd {
   );
   const monitor = (request: HttpRequest): HttpAnswer | Promise<HttpAnswer> =>
     access.pageRefusal(request) ?? monitoring.get(pathOf(request))?.(request) ?? notFound();
+  const dynamoDb =
+    options.dynamoDb && new DynamoDbRoutes(options.dynamoDb.service, access, options.handle);
+  const shared = options.dynamoDb?.isShared === true ? dynamoDb : undefined;
   return {
-    ...entrance(clientHandlers(routes, access, options, dashboard), options),
+    ...entrance(clientHandlers(routes, access, options, dashboard), options, shared),
     monitoring: entrance({ handle: monitor }, options),
+    dynamoDb: dynamoDb && entrance({ handle: dynamoDb.handle }, options, dynamoDb),
     close: () => dashboard?.close(),
   };
 }
 
+/** `dynamoDb` takes its requests before `others` see them. */
 function entrance(
-  handlers: HttpHandlers,
+  others: HttpHandlers,
   { bodyBytesMax, logger, buffered = new BufferedTotal(), requestWaits, limits }: HttpOptions,
+  dynamoDb?: DynamoDbRoutes,
 ): HttpEndpoint {
+  const handlers: HttpHandlers = {
+    ...others,
+    handle: (request) => (dynamoDb?.takes(request) === true ? dynamoDb : others).handle(request),
+    bodyRule: dynamoDb && bodyRule,
+  };
   return {
+    direct: dynamoDb,
+    bodyRule: handlers.bodyRule,
     handle: async (request) => {
       try {
         return await handlers.handle(request);

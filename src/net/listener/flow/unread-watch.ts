@@ -94,6 +94,14 @@ export class UnreadWatch {
     return this.#watched.get(socket) ?? this.#begin(socket);
   }
 
+  /** For a connection that another one watches from now on. */
+  forget(socket: Socket): void {
+    const watched = this.#watched.get(socket);
+    if (watched !== undefined) {
+      this.#closed(socket, watched);
+    }
+  }
+
   #begin(socket: Socket): WatchedSocket {
     const watched = new WatchedSocket(socket, this.#total, performance.now(), this.#warnings);
     this.#watched.set(socket, watched);

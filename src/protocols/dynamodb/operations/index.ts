@@ -1,0 +1,24 @@
+// The table of API operations. What is not in it is refused as unknown.
+
+import type { Handlers } from "../context.ts";
+import { endpointOperations } from "./describe-endpoints.ts";
+import { itemOperations } from "./items/index.ts";
+import { catalogOperations } from "./tables/index.ts";
+
+const tableOperations: Handlers = {
+  ...catalogOperations,
+  ...endpointOperations,
+  ...itemOperations,
+};
+
+const streamOperations: Handlers = {};
+
+/** Those that AWS does not have. */
+const ownOperations: Handlers = {};
+
+/** By what stands before the dot in the header X-Amz-Target. */
+export const operationsByTarget: Readonly<Record<string, Handlers>> = {
+  DynamoDB_20120810: tableOperations,
+  DynamoDBStreams_20120810: streamOperations,
+  Quorate: ownOperations,
+};
