@@ -172,6 +172,8 @@ export interface ValueRow {
   readonly value: Uint8Array;
   /** The key from an offset on, at the cost of one view. */
   keyFrom?(offset: number): Uint8Array;
+  /** It lies beyond a `ReadAhead`. */
+  readonly isUnread?: boolean;
 }
 
 /**
@@ -195,9 +197,7 @@ export type RowVisitor = (
   valueEnd: number,
 ) => void;
 
-/**
- * Begins values that continue with a number of 8 bytes. The store tells it without reading them.
- */
+/** Begins values that continue with a number of 8 bytes. The store tells it without a read. */
 export const numberMark = 0x10;
 
 /**

@@ -5,6 +5,7 @@ import {
   type KeyMeta,
   type PinnedReader,
   type Presence,
+  type ReadAhead,
   type ReadSteps,
   type RowQuery,
   type RowVisitor,
@@ -89,8 +90,14 @@ export class PinnedRevision implements PinnedReader {
     return this.keys(start, end, rank + 1, false)[rank];
   }
 
-  rows(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): ValueRow[] {
-    return readRows(this.#whole, start, end, limit, isReverse, this.#revision);
+  rows(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    readAhead?: ReadAhead,
+  ): ValueRow[] {
+    return readRows(this.#whole, start, end, limit, isReverse, this.#revision, readAhead);
   }
 
   keys(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): Uint8Array[] {

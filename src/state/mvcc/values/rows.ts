@@ -122,6 +122,7 @@ class StoredRow implements ValueRow {
 
 /** Beyond a `ReadAhead`. It knows its event, so its value is the same whatever is written since. */
 class UnreadRow implements ValueRow {
+  readonly isUnread = true;
   readonly key: Uint8Array;
   readonly #state: StoreState;
   readonly #revision: number;
