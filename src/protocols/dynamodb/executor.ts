@@ -19,6 +19,7 @@ import {
 import type { LargeReplies } from "../../net/listener/index.ts";
 import type { NodeHandle, Operation, PermissionChecker } from "../../node/handle.ts";
 import type { DataReader } from "../../state/keyspace/index.ts";
+import type { PinnedReader, ReadSteps } from "../../state/mvcc/contract.ts";
 import {
   type Action,
   type ActionResult,
@@ -136,8 +137,11 @@ export class DynamoDbExecutor {
     read: TablesRead<T>,
     isOfOneKey = false,
   ): T | Promise<T> {
+    return this.#withinMemory(() => this.#read(caller, tableNames, read, isOfOneKey));
+  }
+
+  #withinMemory<T>(run: () => T | Promise<T>): T | Promise<T> {
     const large = this.#large;
-    const run = (): T | Promise<T> => this.#read(caller, tableNames, read, isOfOneKey);
     const bounded = (result: T): T | Promise<T> =>
       result instanceof Uint8Array && large?.admits(result.length) === false
         ? large.retryWhenFree(result.length, run, noMemoryForReply)
@@ -155,6 +159,30 @@ export class DynamoDbExecutor {
   ): T | Promise<T> {
     const onTable: TablesRead<T> = (data, nowMs) => read(data, usableTable(data, name), nowMs);
     return this.read(caller, [name], onTable, isOfOneKey);
+  }
+
+  /**
+   * The same for a long read of about `elementCount` elements. It sees the table as it was when it
+   * began, and other requests are served between its steps.
+   */
+  readTableInChunks<T>(
+    caller: Caller,
+    name: string,
+    elementCount: number,
+    stepsOn: (table: TableSchema, pinned: PinnedReader) => ReadSteps<T>,
+  ): T | Promise<T> {
+    const findTable = this.#guarded((data) => usableTable(data, name));
+    const begin: TablesRead<(pinned: PinnedReader) => ReadSteps<T | RefusedRead>> = (
+      data,
+      nowMs,
+    ) => {
+      const found = findTable(data, nowMs);
+      return (pinned) => this.#guardedSteps(found, (table) => stepsOn(table, pinned));
+    };
+    const { dataReads } = this.#handle;
+    return this.#withinMemory(() =>
+      dataReads.readInChunks(caller, [tableKeyRange(name)], elementCount, begin).then(valueOf),
+    );
   }
 
   /** Resolves with a result for each action. The writes of one tick share an entry of the log. */
@@ -201,6 +229,36 @@ export class DynamoDbExecutor {
     }
   }
 
+  /** Throws what is not a client's error. */
+  #refusalOf(error: unknown): RefusedRead {
+    if (error instanceof TableError || error instanceof DynamoDbError) {
+      this.#noteRefusal(error);
+      return new RefusedRead(error);
+    }
+    throw error;
+  }
+
+  #guarded<T>(read: TablesRead<T>): TablesRead<T | RefusedRead> {
+    return (data, nowMs) => {
+      try {
+        return read(data, nowMs);
+      } catch (error) {
+        return this.#refusalOf(error);
+      }
+    };
+  }
+
+  *#guardedSteps<T>(
+    table: TableSchema | RefusedRead,
+    stepsOn: (table: TableSchema) => ReadSteps<T>,
+  ): ReadSteps<T | RefusedRead> {
+    try {
+      return table instanceof RefusedRead ? table : yield* stepsOn(table);
+    } catch (error) {
+      return this.#refusalOf(error);
+    }
+  }
+
   #read<T>(
     caller: Caller,
     tableNames: readonly string[],
@@ -209,18 +267,7 @@ export class DynamoDbExecutor {
   ): T | Promise<T> {
     const { auth, dataReads } = this.#handle;
     const ranges = auth.enabled ? tableNames.map(tableKeyRange) : [];
-    const guarded: TablesRead<T | RefusedRead> = (data, nowMs) => {
-      try {
-        return read(data, nowMs);
-      } catch (error) {
-        if (error instanceof TableError || error instanceof DynamoDbError) {
-          this.#noteRefusal(error);
-          return new RefusedRead(error);
-        }
-        throw error;
-      }
-    };
-    const result = dataReads.read(caller, ranges, true, guarded, isOfOneKey);
+    const result = dataReads.read(caller, ranges, true, this.#guarded(read), isOfOneKey);
     return result instanceof Promise ? result.then(valueOf) : valueOf(result);
   }
 

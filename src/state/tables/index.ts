@@ -10,5 +10,7 @@ export * from "./catalog/index.ts";
 export * from "./expressions/index.ts";
 export * from "./items/index.ts";
 export * from "./maintenance/index.ts";
+export * from "./queries/index.ts";
 export * from "./table-error.ts";
 export * from "./values/index.ts";
+export { filterValueOf, floatOf, floatValueOf } from "./vectors/index.ts";
