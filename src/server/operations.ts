@@ -1,7 +1,7 @@
 // The commands that protocols add to the log. All members of a cluster know the same, and so do
 // the tools that read a data directory.
 
-import { catalogChange, itemWrites } from "../protocols/dynamodb/index.ts";
+import { backupChange, catalogChange, itemWrites } from "../protocols/dynamodb/index.ts";
 import { memcachedTransaction } from "../protocols/memcached/index.ts";
 import type { Operation } from "../node/index.ts";
 import { redisTransaction } from "../protocols/redis/index.ts";
@@ -11,4 +11,5 @@ export const registeredOperations: readonly Operation[] = [
   memcachedTransaction as Operation,
   itemWrites as Operation,
   catalogChange as Operation,
+  backupChange as Operation,
 ];

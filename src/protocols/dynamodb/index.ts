@@ -17,6 +17,7 @@
 // - A request never finds different data because of its region or its access key.
 // - No log line contains a secret, a key or a value.
 
+export { backupChange } from "./commands/backup-change.ts";
 export { catalogChange } from "./commands/catalog-change.ts";
 export { itemWrites } from "./commands/item-writes.ts";
 export { bodyRule, DynamoDbService, isForDynamoDb } from "./front-end/service.ts";

@@ -1,17 +1,18 @@
 // The table of API operations. What is not in it is refused as unknown.
 
 import type { Handlers } from "../context.ts";
+import { backupOperations } from "./backups/index.ts";
 import { endpointOperations } from "./describe-endpoints.ts";
 import { itemOperations } from "./items/index.ts";
+import { streamOperations } from "./streams/index.ts";
 import { catalogOperations } from "./tables/index.ts";
 
 const tableOperations: Handlers = {
+  ...backupOperations,
   ...catalogOperations,
   ...endpointOperations,
   ...itemOperations,
 };
-
-const streamOperations: Handlers = {};
 
 /** Those that AWS does not have. */
 const ownOperations: Handlers = {};

@@ -7,6 +7,9 @@ import { type DynamoDbError, serializationError } from "../errors.ts";
 /** A JSON object whose members are unchecked. */
 export type Structure = Readonly<Record<string, unknown>>;
 
+/** The last moment that a `Date` can hold. */
+const unixMsMax = 8.64e15;
+
 function tokenOf(value: unknown): string {
   if (typeof value === "string") {
     return "STRING_VALUE";
@@ -52,12 +55,19 @@ export function asBoolean(value: unknown): boolean {
   return value;
 }
 
-/** Also a timestamp, in seconds. */
 export function asNumber(value: unknown): number {
   if (typeof value !== "number" || !Number.isFinite(value)) {
     throw notScalar(value, "Double");
   }
   return value;
+}
+
+/** Of a timestamp, which is in seconds. One beyond all dates becomes the nearest. */
+function asUnixMs(value: unknown): number {
+  if (typeof value !== "number") {
+    throw notScalar(value, "Date");
+  }
+  return Math.max(-unixMsMax, Math.min(unixMsMax, Math.round(value * 1000)));
 }
 
 /** A fraction is cut off, as AWS does. */
@@ -94,6 +104,7 @@ export const readString = readerOf(asString);
 export const readBoolean = readerOf(asBoolean);
 export const readNumber = readerOf(asNumber);
 export const readInteger = readerOf(asInteger);
+export const readUnixMs = readerOf(asUnixMs);
 export const readList = readerOf(asList);
 export const readStructure = readerOf(asStructure);
 export const readStrings = readerOf((value) => asList(value).map(asString));

@@ -3,6 +3,7 @@
 import { md5 } from "@noble/hashes/legacy.js";
 import { bytesToHex, utf8 } from "../../../base/index.ts";
 import type { Now, TableTransaction } from "../maintenance/job.ts";
+import { openStream } from "../streams/streams.ts";
 import { TableError } from "../table-error.ts";
 import { countTables, findTable, nextId, putTable } from "./catalog.ts";
 import type {
@@ -40,7 +41,7 @@ export function createTable(
   definition: TableDefinition,
   now: Now,
 ): TableSchema {
-  const { name, settings, restore } = definition;
+  const { name, settings, streamViewType, restore } = definition;
   if (findTable(transaction, name) !== undefined) {
     throw new TableError("ResourceInUseException", `Table already exists: ${name}`);
   }
@@ -69,6 +70,9 @@ export function createTable(
   };
   if (restore === undefined) {
     table = beginTransition(transaction, table, "CREATING", now);
+  }
+  if (streamViewType !== undefined) {
+    table = { ...table, stream: openStream(transaction, table, streamViewType, now) };
   }
   putTable(transaction, table);
   changeTags(transaction, id, definition.tags);

@@ -1,8 +1,10 @@
 // Deletes a table. Its name is free after a moment, and its records go in the background.
 
+import { endRecovery } from "../backups/recovery.ts";
 import { scheduleDrop } from "../maintenance/drop-records.ts";
 import { cancelJob } from "../maintenance/job-queue.ts";
 import type { Now, TableTransaction } from "../maintenance/job.ts";
+import { closeStream } from "../streams/streams.ts";
 import { validationError } from "../table-error.ts";
 import { putTable } from "./catalog.ts";
 import { allIndexesOf, type TableSchema } from "./schema.ts";
@@ -23,6 +25,8 @@ export function deleteTable(transaction: TableTransaction, table: TableSchema, n
   if (table.transition === "UPDATING") {
     throw stillInUse(`Table: ${name} is in the process of being updated.`);
   }
+  closeStream(transaction, table, now);
+  endRecovery(transaction, id, now);
   putTable(transaction, beginTransition(transaction, table, "DELETING", now));
   cancelJob(transaction, "indexExpiry", id);
   cancelJob(transaction, "expireItems", id);

@@ -7,6 +7,11 @@ export { checkIndexes } from "./index-rules.ts";
 export * from "./schema.ts";
 export { reportTable, type TableReport } from "./table-report.ts";
 export { checkTagCount, readTags, type Tag, taggedTable } from "./tags.ts";
-export { type BillingMode, checkCapacity, checkIndexCapacity } from "./update-capacity.ts";
+export {
+  type BillingMode,
+  changedCapacity,
+  checkCapacity,
+  checkIndexCapacity,
+} from "./update-capacity.ts";
 export { oneIndexAtATime } from "./update-indexes.ts";
 export type { TableChange } from "./update-table.ts";

@@ -19,8 +19,9 @@ export function beginTransition(
   table: TableSchema,
   transition: Transition,
   { clockMs }: Now,
+  durationMs = transitionMs,
 ): TableSchema {
-  scheduleJob(transaction, "endTransition", table.id, clockMs + transitionMs);
+  scheduleJob(transaction, "endTransition", table.id, clockMs + durationMs);
   return { ...table, transition };
 }
 

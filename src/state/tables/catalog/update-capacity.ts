@@ -70,7 +70,7 @@ function merge(
 }
 
 /** What belongs to the other billing mode goes, unless the change itself names it. */
-function changed(
+export function changedCapacity(
   old: CapacitySettings,
   change: CapacitySettings | undefined,
   isProvisioned: boolean,
@@ -111,14 +111,14 @@ export function changeCapacity(
   const { settings } = table;
   const wasProvisioned = settings.capacity.provisioned !== undefined;
   const isProvisioned = change.billingMode ? change.billingMode === "PROVISIONED" : wasProvisioned;
-  const capacity = changed(settings.capacity, change.capacity, isProvisioned);
+  const capacity = changedCapacity(settings.capacity, change.capacity, isProvisioned);
   checkCapacity(capacity, isProvisioned);
   const payPerRequestSinceMs =
     wasProvisioned && !isProvisioned ? unixMs : settings.payPerRequestSinceMs;
   let result: TableSchema = { ...table, settings: { ...settings, capacity, payPerRequestSinceMs } };
   for (const old of table.indexes.filter(({ kind }) => kind === "global")) {
     const own = change.indexes.find(({ name }) => name === old.name);
-    const index = { ...old, capacity: changed(old.capacity, own?.capacity, isProvisioned) };
+    const index = { ...old, capacity: changedCapacity(old.capacity, own?.capacity, isProvisioned) };
     checkIndexCapacity(index, isProvisioned);
     result = withIndex(result, index);
   }

@@ -1,6 +1,8 @@
 // Applies the changes of an UpdateTable request, all or none.
 
 import type { Now, TableTransaction } from "../maintenance/job.ts";
+import { closeStream, openStream } from "../streams/streams.ts";
+import { validationError } from "../table-error.ts";
 import { putTable } from "./catalog.ts";
 import { checkIndexes } from "./index-rules.ts";
 import {
@@ -38,6 +40,26 @@ function changeSettings(old: TableSettings, change: TableChange): TableSettings 
   };
 }
 
+function changeStream(
+  transaction: TableTransaction,
+  table: TableSchema,
+  viewType: StreamViewType | undefined,
+  now: Now,
+): TableSchema {
+  const { stream, name } = table;
+  if (viewType !== undefined) {
+    if (stream?.isEnabled === true) {
+      throw validationError(`Table already has an enabled stream: TableName: ${name}`);
+    }
+    return { ...table, stream: openStream(transaction, table, viewType, now) };
+  }
+  if (stream?.isEnabled !== true) {
+    throw validationError(`Table has no stream to disable: TableName: ${name}`);
+  }
+  closeStream(transaction, table, now);
+  return { ...table, stream: { ...stream, isEnabled: false } };
+}
+
 /** Throws TableError, after which the transaction must be rolled back. */
 export function updateTable(
   transaction: TableTransaction,
@@ -45,7 +67,7 @@ export function updateTable(
   change: TableChange,
   now: Now,
 ): TableSchema {
-  const { capacity, addedIndex, droppedIndex } = change;
+  const { capacity, addedIndex, droppedIndex, stream } = change;
   let table: TableSchema = { ...old, settings: changeSettings(old.settings, change) };
   if (droppedIndex !== undefined) {
     const index = existingIndex(table, droppedIndex.kind, droppedIndex.name);
@@ -59,6 +81,9 @@ export function updateTable(
     table = addIndex(transaction, table, addedIndex, now);
   }
   checkIndexes(allIndexesOf(table), table.settings.capacity.provisioned !== undefined);
+  if (stream !== undefined) {
+    table = changeStream(transaction, table, stream.viewType, now);
+  }
   putTable(transaction, table);
   return table;
 }

@@ -3,6 +3,8 @@
 
 import { emptyBytes, equalBytes, noLease } from "../../../base/index.ts";
 import { allIndexesOf, type Index, type TableSchema } from "../catalog/schema.ts";
+import type { ItemChange } from "../changes/item-change.ts";
+import { recordChange, recordsChanges } from "../changes/record-change.ts";
 import { scheduleJob } from "../maintenance/job-queue.ts";
 import type { Now, TableTransaction } from "../maintenance/job.ts";
 import { equalItems, type StoredItem } from "../values/index.ts";
@@ -18,17 +20,6 @@ import {
 } from "./index-entries.ts";
 import { expiryKeyOf, expiryMsOf, expiryPrefixOf } from "./keys.ts";
 
-export interface ItemChange {
-  /** Of the item's record. */
-  readonly key: Uint8Array;
-  /** What is stored under that key now. */
-  readonly before: StoredItem | undefined;
-  /** Undefined deletes it. */
-  readonly after: StoredItem | undefined;
-  /** Whether the table's time to live deletes it. */
-  readonly isExpiry: boolean;
-}
-
 /** So many bytes take about as long as a look-up, by which the work of an entry is counted. */
 const bytesPerRead = 512;
 
@@ -37,12 +28,12 @@ const noIndexCosts: readonly IndexCost[] = [];
 /** For one transaction. `flush` must be called in the end. */
 export class ItemWriter {
   readonly #transaction: TableTransaction;
-  readonly now: Now;
+  readonly #now: Now;
   readonly #counts = new CountChanges();
 
   constructor(transaction: TableTransaction, now: Now) {
     this.#transaction = transaction;
-    this.now = now;
+    this.#now = now;
   }
 
   /** It refuses nothing: an item whose key does not fit an index is left out of that index. */
@@ -52,8 +43,9 @@ export class ItemWriter {
       Math.max(billedBytesOf(table, before), billedBytesOf(table, after)),
     );
     const hasIndexes = table.indexes.length > 0 || table.vectorIndexes.length > 0;
+    const isRecorded = recordsChanges(table);
     // Where nothing depends on it, a comparison would cost more than the write.
-    if (before === after || (hasIndexes && isSameItem(before, after))) {
+    if (before === after || ((hasIndexes || isRecorded) && isSameItem(before, after))) {
       return { tableUnits, indexes: noIndexCosts };
     }
     if (after === undefined) {
@@ -64,6 +56,9 @@ export class ItemWriter {
     this.#counts.replace(table.id, 0, before?.sizeBytes, after?.sizeBytes);
     const indexes = hasIndexes ? this.#updateIndexes(table, change) : noIndexCosts;
     this.#updateExpiry(table, key, before, after);
+    if (isRecorded) {
+      recordChange(this.#transaction, table, change, this.#now.unixMs);
+    }
     return { tableUnits, indexes };
   }
 

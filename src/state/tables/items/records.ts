@@ -44,17 +44,23 @@ export const recordKinds = {
   /** when it expires, token -> nothing */
   tokenExpiry: 0x21,
 
+  /** table name, 0, time of its creation inverted -> Stream */
   stream: 0x40,
-  streamName: 0x41,
-  streamRecord: 0x42,
-  history: 0x43,
-  beforeImage: 0x44,
-  historyOrder: 0x45,
-  backup: 0x46,
-  backupName: 0x47,
-  backupItem: 0x48,
-  copy: 0x49,
-  recovery: 0x4a,
+  /** stream id, position -> a change; the id alone -> the bounds (changes/change-log.ts) */
+  streamRecord: 0x41,
+
+  /** table id -> the settings of its point-in-time recovery */
+  recovery: 0x50,
+  /** table id, key, position -> the StoredItem that was replaced there, or nothing */
+  beforeImage: 0x51,
+  /** table id, position -> the key that was changed; the id alone -> the bounds */
+  historyOrder: 0x52,
+  /** table name, 0, the backup's id as in its ARN -> Backup */
+  backup: 0x53,
+  /** backup id, key -> StoredItem */
+  backupItem: 0x54,
+  /** id of its source, id of its target -> Copy */
+  copy: 0x55,
 } as const;
 
 export type RecordKind = keyof typeof recordKinds;

@@ -3,6 +3,7 @@
 
 import { usableTable } from "../catalog/catalog.ts";
 import type { TableSchema } from "../catalog/schema.ts";
+import type { ItemChange } from "../changes/item-change.ts";
 import {
   applyUpdate,
   createsItem,
@@ -16,7 +17,7 @@ import { checkVectorAttributes } from "../vectors/index.ts";
 import { type Action, type ActionResult, type ItemWrite, keyedItemOf } from "./actions.ts";
 import { type Cost, readCostOf } from "./cost.ts";
 import { readCounts } from "./counts.ts";
-import { type ItemChange, ItemWriter } from "./item-writer.ts";
+import { ItemWriter } from "./item-writer.ts";
 import {
   checkIndexKeys,
   checkItemKeys,

@@ -2,6 +2,7 @@
 // of those that were there before it was enabled.
 
 import { findTableById } from "../catalog/catalog.ts";
+import { readCounts } from "../items/counts.ts";
 import { ItemWriter } from "../items/item-writer.ts";
 import { expiryPrefixOf, parseExpiryKey } from "../items/keys.ts";
 import { readItemAt } from "../items/read-item.ts";
@@ -21,7 +22,7 @@ export const expireItems: JobStep = (transaction, { id }, now) => {
     return undefined;
   }
   const { start, end } = rangeOfPrefix(expiryPrefixOf(id, table.timeToLive.id));
-  const limit = itemsInStep(transaction, table);
+  const limit = itemsInStep(readCounts(transaction, table.id));
   const writer = new ItemWriter(transaction, now);
   let dueMs: number | undefined;
   let bytes = 0;

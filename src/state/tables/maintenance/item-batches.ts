@@ -3,7 +3,7 @@
 import { successor } from "../../../base/index.ts";
 import type { DataReader } from "../../mvcc/contract.ts";
 import type { TableSchema } from "../catalog/schema.ts";
-import { readCounts } from "../items/counts.ts";
+import { type Counts, readCounts } from "../items/counts.ts";
 import { prefixOf } from "../items/keys.ts";
 import { readItemAt } from "../items/read-item.ts";
 import { rangeOfPrefix } from "../items/records.ts";
@@ -17,8 +17,7 @@ export type Cursor = readonly number[];
  * How many items of average size fit into a step. Values are loaded together before the step counts
  * their bytes, so that count alone would not bound the memory.
  */
-export function itemsInStep(reader: DataReader, table: TableSchema): number {
-  const { itemCount, sizeBytes } = readCounts(reader, table.id);
+export function itemsInStep({ itemCount, sizeBytes }: Counts): number {
   const fitting = Math.floor((stepBytesMax * itemCount) / Math.max(1, sizeBytes));
   return Math.max(1, Math.min(stepRecordsMax, fitting));
 }
@@ -31,7 +30,7 @@ export function visitNextItems(
   visit: (key: Uint8Array, stored: StoredItem) => void,
 ): Cursor | undefined {
   const { start, end } = rangeOfPrefix(prefixOf(table));
-  const limit = itemsInStep(reader, table);
+  const limit = itemsInStep(readCounts(reader, table.id));
   const keys = reader.keys(cursor ? Uint8Array.from(cursor) : start, end, limit, false);
   let bytes = 0;
   for (const [at, key] of keys.entries()) {

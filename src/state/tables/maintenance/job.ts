@@ -46,9 +46,8 @@ export const jobKinds = {
   expireTokens: 5,
   trimStream: 6,
   trimHistory: 7,
-  copy: 8,
-  dropBackup: 9,
-  endTransition: 10,
+  copyItems: 8,
+  endTransition: 9,
 } as const;
 
 export type JobKind = keyof typeof jobKinds;

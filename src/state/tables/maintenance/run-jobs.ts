@@ -1,8 +1,10 @@
 // Takes one step of each background job that is due, in an entry of the leader's maintenance.
 
-import { must } from "../../../base/index.ts";
+import { copyItems } from "../backups/copy-items.ts";
+import { trimHistory } from "../backups/recovery.ts";
 import { endTransition } from "../catalog/transitions.ts";
 import { expireTokens } from "../items/tokens.ts";
+import { trimStream } from "../streams/streams.ts";
 import { buildIndex } from "./build-index.ts";
 import { dropRecords } from "./drop-records.ts";
 import { expireItems, indexExpiry } from "./expire-items.ts";
@@ -15,13 +17,16 @@ interface JobDefinition {
   readonly removes: boolean;
 }
 
-const definitions: Readonly<Partial<Record<JobKind, JobDefinition>>> = {
+const definitions: Readonly<Record<JobKind, JobDefinition>> = {
   endTransition: { step: endTransition, removes: false },
   buildIndex: { step: buildIndex, removes: false },
   dropRecords: { step: dropRecords, removes: true },
   indexExpiry: { step: indexExpiry, removes: false },
   expireItems: { step: expireItems, removes: true },
   expireTokens: { step: expireTokens, removes: true },
+  trimStream: { step: trimStream, removes: true },
+  trimHistory: { step: trimHistory, removes: true },
+  copyItems: { step: copyItems, removes: false },
 };
 
 /** A job whose step has failed by a fault waits this long, and keeps no other job waiting. */
@@ -49,7 +54,7 @@ function takeStep(transaction: TableTransaction, name: JobName, now: Now, parts:
   const nowMs = name.kind === "expireItems" ? now.unixMs : now.clockMs;
   const next =
     parts.begin() === undefined
-      ? must(definitions[name.kind]).step(transaction, job, now)
+      ? definitions[name.kind].step(transaction, job, now)
       : { dueMs: nowMs + retryMs };
   continueJob(transaction, name, next);
 }
@@ -69,6 +74,6 @@ export function runJobs(
     stepCount++;
   }
   const left = dueJobs(transaction, now, jobsMax);
-  const isRemovalDue = left.length > 0 && left.every(({ kind }) => definitions[kind]?.removes);
+  const isRemovalDue = left.length > 0 && left.every(({ kind }) => definitions[kind].removes);
   return { stepCount, isRemovalDue };
 }

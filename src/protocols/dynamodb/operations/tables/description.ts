@@ -11,6 +11,7 @@ import {
   type TableSchema,
   type VectorIndex,
 } from "../../../../state/tables/index.ts";
+import { backupArn, streamArn, streamLabel } from "../../resource-arns.ts";
 import { accountId, isArn, tableArn } from "../../table-names.ts";
 
 /** What AWS reports of a new table that is billed by request. */
@@ -31,16 +32,17 @@ export function describeProjection({ type, nonKeyAttributes }: IndexProjection):
   return { ProjectionType: type, NonKeyAttributes: unlessEmpty(nonKeyAttributes) };
 }
 
-function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
+export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list;
 }
 
-/** Terraform waits for a warm throughput that is active, also where none was set. */
-export function describeCapacity({ provisioned, onDemand, warm }: CapacitySettings): object {
-  const least = provisioned ?? warmUnitsDefault;
+export function describeThroughput(
+  { provisioned, onDemand }: CapacitySettings,
+  more?: object,
+): object {
   return {
     ProvisionedThroughput: {
-      NumberOfDecreasesToday: 0,
+      ...more,
       ReadCapacityUnits: provisioned?.readUnits ?? 0,
       WriteCapacityUnits: provisioned?.writeUnits ?? 0,
     },
@@ -48,6 +50,15 @@ export function describeCapacity({ provisioned, onDemand, warm }: CapacitySettin
       MaxReadRequestUnits: onDemand.readUnits,
       MaxWriteRequestUnits: onDemand.writeUnits,
     },
+  };
+}
+
+/** Terraform waits for a warm throughput that is active, also where none was set. */
+function describeCapacity(capacity: CapacitySettings): object {
+  const { provisioned, warm } = capacity;
+  const least = provisioned ?? warmUnitsDefault;
+  return {
+    ...describeThroughput(capacity, { NumberOfDecreasesToday: 0 }),
     WarmThroughput: {
       ReadUnitsPerSecond: warm?.readUnits ?? least.readUnits,
       WriteUnitsPerSecond: warm?.writeUnits ?? least.writeUnits,
@@ -81,7 +92,7 @@ function describeSecondaryIndex(index: SecondaryIndex, report: TableReport): obj
   };
 }
 
-function describeVectorIndex(index: VectorIndex, report: TableReport): object {
+export function describeVectors(index: VectorIndex): object {
   return {
     VectorAttribute: { AttributeName: index.vectorAttribute },
     Dimensions: index.dimensions,
@@ -92,7 +103,6 @@ function describeVectorIndex(index: VectorIndex, report: TableReport): object {
         SearchSchemaElementType: role,
       })),
     ),
-    ...describeState(index, report),
   };
 }
 
@@ -109,9 +119,34 @@ function describeIndexes(
       ItemCount: report.indexCounts.get(index.id)?.itemCount,
       IndexSizeBytes: report.indexCounts.get(index.id)?.sizeBytes,
       ...(index.kind === "vector"
-        ? describeVectorIndex(index, report)
+        ? { ...describeVectors(index), ...describeState(index, report) }
         : describeSecondaryIndex(index, report)),
     })),
+  );
+}
+
+function describeStream({ name, stream }: TableSchema, region: string): object | undefined {
+  return (
+    stream && {
+      StreamSpecification: stream.isEnabled
+        ? { StreamEnabled: true, StreamViewType: stream.viewType }
+        : undefined,
+      LatestStreamLabel: streamLabel(stream.createdUnixMs),
+      LatestStreamArn: streamArn(region, name, stream.createdUnixMs),
+    }
+  );
+}
+
+function describeRestore({ restore }: TableSchema, region: string): object | undefined {
+  return (
+    restore && {
+      SourceTableArn: tableArn(region, restore.sourceTableName),
+      SourceBackupArn:
+        restore.sourceBackupId &&
+        backupArn(region, restore.sourceTableName, restore.sourceBackupId),
+      RestoreDateTime: secondsOf(restore.unixMs),
+      RestoreInProgress: restore.isInProgress,
+    }
   );
 }
 
@@ -139,6 +174,7 @@ export function describeBriefly({ table, status, counts }: TableReport, region: 
     TableSizeBytes: counts.sizeBytes,
     BillingModeSummary: describeBilling(table),
     ...describeCapacity(settings.capacity),
+    ...describeStream(table, region),
     SSEDescription: describeEncryption(settings.encryptionKey, region),
     TableClassSummary: settings.tableClass && { TableClass: settings.tableClass },
     DeletionProtectionEnabled: settings.isProtected,
@@ -160,5 +196,6 @@ export function describe(report: TableReport, region: string): object {
     LocalSecondaryIndexes: describeIndexes(secondary("local"), report, region),
     GlobalSecondaryIndexes: describeIndexes(secondary("global"), report, region),
     VectorIndexes: describeIndexes(table.vectorIndexes, report, region),
+    RestoreSummary: describeRestore(table, region),
   };
 }

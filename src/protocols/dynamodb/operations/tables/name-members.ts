@@ -19,12 +19,12 @@ import {
 
 const wholeName = new RegExp(`^${namePattern}$`);
 
-/** The name of the table that the member `TableName` stands for. */
-export function readTargetTable(input: Structure, region: string): string {
-  const given = readString(input, "TableName");
+/** The name of the table that a member stands for. */
+export function readTargetTable(input: Structure, region: string, member = "TableName"): string {
+  const given = readString(input, member);
   if (given === undefined) {
     throw validationError(
-      "The parameter 'TableName' is required but was not present in the request",
+      `The parameter '${member}' is required but was not present in the request`,
     );
   }
   const fault = isArn(given) ? arnViolationOf(given, region) : undefined;
@@ -32,7 +32,7 @@ export function readTargetTable(input: Structure, region: string): string {
     throw errorsDetected([`${fault} in '${given}'`]);
   }
   const violations = new Violations();
-  checkTableName(violations, given, "tableName", region);
+  checkTableName(violations, given, member.charAt(0).toLowerCase() + member.slice(1), region);
   violations.throwIfAny();
   return resolveTableName(given);
 }
