@@ -96,8 +96,15 @@ export const layers: Readonly<Record<string, Layer>> = {
   // A client like any other; its verbs that work on files load the server's code when they run.
   ctl: {
     level: 8,
-    folders: ["wire", "client/transport", "tls", "protocols/redis", "server"],
-    packages: ["node", "diff", "yargs", "@aws-sdk/client-s3", "@aws-sdk/lib-storage"],
+    folders: ["wire", "client/transport", "tls", "protocols/redis", "protocols/dynamodb", "server"],
+    packages: [
+      "node",
+      "diff",
+      "yargs",
+      "@aws-sdk/client-s3",
+      "@aws-sdk/lib-storage",
+      "@aws-sdk/client-dynamodb",
+    ],
   },
   testing: { level: 8, folders: ["peer", "storage", "server"], packages: ["node"] },
   cli: {
@@ -146,6 +153,7 @@ export const contracts: readonly string[] = [
  */
 export const directImports: readonly string[] = [
   "protocols/redis/rdb/saved-file.ts",
+  "protocols/dynamodb/item-check.ts",
   "server/snapshot-files.ts",
   "base/bytes.ts",
   "base/node-version.ts",

@@ -50,5 +50,5 @@ export { callOptionNames, optionCheck } from "./options.ts";
 export { keyBytes, oneKey, openEnd, prefixEnd, prefixRange } from "./ranges.ts";
 export { onAbort, orAborted, takeManyListeners, timerMs } from "./timers.ts";
 export { type TlsOptions, usesTls } from "./tls.ts";
-export type { UserOptions } from "./tokens.ts";
+export { Tokens, type UserOptions } from "./tokens.ts";
 export { Watcher, type WatchOptions } from "./watcher.ts";

@@ -1,5 +1,5 @@
 // Refuses a full export or mirror that would silently omit the keys of Redis and Memcached clients,
-// which etcd's API does not show.
+// or tables, which etcd's API does not show.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { MetricsText } from "../../base/index.ts";
@@ -10,7 +10,7 @@ import { metricsText } from "../doctor/member-metrics.ts";
 
 export const etcdOnlyFlag: VerbFlag = boolFlag(
   "etcd-only",
-  "Copy etcd's keys although Redis or Memcached clients have some too; implied by a prefix",
+  "Copy etcd's keys although Redis, Memcached or DynamoDB clients have data too; implied by a prefix",
 );
 
 /** A member counts keys that are not in its memory asynchronously, for the next scrape. */
@@ -28,7 +28,8 @@ export async function refuseOtherProtocols(
   // So that a cluster which cannot be reached fails as for any other command.
   await orFail(context.client.memberList({}));
   let metrics = await readMetrics(context);
-  if (contentsOf(metrics) === "" && (metrics.sum("quorate_data_size_in_use_bytes") ?? 0) > 0) {
+  const sizes = ["quorate_data_size_in_use_bytes", "quorate_dynamodb_size_in_use_bytes"];
+  if (contentsOf(metrics) === "" && sizes.some((name) => (metrics.sum(name) ?? 0) > 0)) {
     await sleep(countingMs);
     metrics = await readMetrics(context);
   }
@@ -37,7 +38,7 @@ export async function refuseOtherProtocols(
     throw new CommandError(
       exitCodes.error,
       `the source also has ${contents}, which this command does not copy`,
-      "snapshot save copies everything, and export --redis Redis' keys; --etcd-only goes on without them",
+      "snapshot save copies everything, export --redis Redis' keys, and export --dynamodb a table; --etcd-only goes on without them",
     );
   }
 }
@@ -68,6 +69,7 @@ function contentsOf(metrics: MetricsText): string {
     redis > 0 ? `${redis} keys of Redis clients` : "",
     memcached > 0 ? `${memcached} keys of Memcached clients` : "",
     count(/^functions$/) > 0 ? "libraries of functions" : "",
+    (metrics.sum("quorate_dynamodb_tables") ?? 0) > 0 ? "tables of DynamoDB clients" : "",
   ];
   return found.filter((text) => text !== "").join(" and ");
 }

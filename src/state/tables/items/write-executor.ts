@@ -58,16 +58,20 @@ function checkVectors({ vectorIndexes }: TableSchema, item: Item): void {
   }
 }
 
+/** Returns the key of the item's record. */
+export function checkPut(table: TableSchema, { item, sizeBytes }: StoredItem): Uint8Array {
+  if (sizeBytes > itemBytesMax) {
+    throw itemTooLarge();
+  }
+  checkItemKeys(table, item);
+  checkVectors(table, item);
+  return itemKeyOf(table, item);
+}
+
 /** Checks what needs no stored item, and returns the key of the item's record. */
 function locate(table: TableSchema, action: Action): Uint8Array {
   if (action.kind === "put") {
-    const { item, sizeBytes } = action.item;
-    if (sizeBytes > itemBytesMax) {
-      throw itemTooLarge();
-    }
-    checkItemKeys(table, item);
-    checkVectors(table, item);
-    return itemKeyOf(table, item);
+    return checkPut(table, action.item);
   }
   const key = locateItem(table, action.key);
   if (action.kind === "update") {

@@ -85,7 +85,7 @@ function refuseUnusedAttributes(
   }
 }
 
-function readDefinition(input: Structure, name: string): TableDefinition {
+export function readDefinition(input: Structure, name: string): TableDefinition {
   const violations = new Violations();
   const attributes = readAttributeDefinitions(input, violations);
   violations.required(attributes, "attributeDefinitions");
