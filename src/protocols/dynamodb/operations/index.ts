@@ -4,6 +4,7 @@ import type { Handlers } from "../context.ts";
 import { backupOperations } from "./backups/index.ts";
 import { endpointOperations } from "./describe-endpoints.ts";
 import { itemOperations } from "./items/index.ts";
+import { queryOperations } from "./queries/index.ts";
 import { streamOperations } from "./streams/index.ts";
 import { catalogOperations } from "./tables/index.ts";
 
@@ -12,6 +13,7 @@ const tableOperations: Handlers = {
   ...catalogOperations,
   ...endpointOperations,
   ...itemOperations,
+  ...queryOperations,
 };
 
 /** Those that AWS does not have. */
