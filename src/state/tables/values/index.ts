@@ -7,6 +7,7 @@ export * from "./key-encoding.ts";
 export {
   addNumbers,
   compareNumbers,
+  isBigDecimal,
   negateNumber,
   parseNumber,
   parseNumberAsBigDecimal,

@@ -47,10 +47,19 @@ export function parseNumber(text: string): string {
   return number.toFixed();
 }
 
+/** Whether Java's BigDecimal can read it: its exponent and its scale have 32 bits. */
+export function isBigDecimal(text: string): boolean {
+  const exponent = writtenExponentOf(text);
+  if (exponent === undefined) {
+    return false;
+  }
+  const scale = BigInt(/\.(\d*)/.exec(text)?.[1]?.length ?? 0) - exponent;
+  return exponent === BigInt.asIntN(32, exponent) && scale === BigInt.asIntN(32, scale);
+}
+
 /** As AWS's older parser does, which counts exponents in 32 bits and lets them wrap. */
 export function parseNumberAsBigDecimal(text: string): string {
-  const exponent = writtenExponentOf(text);
-  if (exponent === undefined || exponent !== BigInt.asIntN(32, exponent)) {
+  if (!isBigDecimal(text)) {
     throw validationError(text === "" ? notNumericText : `${notNumericText}: ${text}`);
   }
   const digitsBeforePoint = new Exact(text).e + 1;
