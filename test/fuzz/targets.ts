@@ -5,6 +5,7 @@ import { callTargets } from "./call-targets.ts";
 import { configTargets } from "./config-targets.ts";
 import { expressionTargets } from "./expression-targets.ts";
 import { fileTargets } from "./file-targets.ts";
+import { partiqlTargets } from "./partiql-targets.ts";
 import { peerTargets } from "./peer-targets.ts";
 import { proposalTargets } from "./proposal-targets.ts";
 import { memcachedTargets } from "./memcached-targets.ts";
@@ -28,4 +29,5 @@ export const targets: readonly Target[] = [
   ...redisImportTargets,
   ...fileTargets,
   ...expressionTargets,
+  ...partiqlTargets,
 ];
