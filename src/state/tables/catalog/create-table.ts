@@ -18,7 +18,7 @@ import { changeTags, type Tag } from "./tags.ts";
 import { beginTransition } from "./transitions.ts";
 
 /** @limit dynamodb: Tables. CreateTable fails with LimitExceededException. */
-export const tablesMax = 10_000;
+const tablesMax = 10_000;
 
 export interface TableDefinition extends KeySchema {
   readonly name: string;

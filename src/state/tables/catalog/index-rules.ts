@@ -4,11 +4,11 @@ import { invalidParameter } from "../table-error.ts";
 import type { IndexDefinition } from "./schema.ts";
 
 /** @limit dynamodb: Local secondary indexes of a table. More are refused. */
-export const localIndexesMax = 5;
+const localIndexesMax = 5;
 /** @limit dynamodb: Global secondary indexes of a table. More are refused. */
-export const globalIndexesMax = 20;
+const globalIndexesMax = 20;
 /** @limit dynamodb: Vector indexes of a table. More are refused. */
-export const vectorIndexesMax = 5;
+const vectorIndexesMax = 5;
 const countsMax = { local: localIndexesMax, global: globalIndexesMax, vector: vectorIndexesMax };
 const projectedAttributesMax = 100;
 

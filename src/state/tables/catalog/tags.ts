@@ -9,7 +9,7 @@ import { findTable } from "./catalog.ts";
 import type { TableSchema } from "./schema.ts";
 
 /** @limit dynamodb: Tags of a table. More are refused. */
-export const tagsMax = 50;
+const tagsMax = 50;
 
 export type Tag = readonly [key: string, value: string];
 

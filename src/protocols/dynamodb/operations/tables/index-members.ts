@@ -30,7 +30,7 @@ import { memberPath, readAttributeName, readIndexName } from "./name-members.ts"
 import { readCapacity } from "./setting-members.ts";
 
 /** @limit dynamodb: Dimensions of a vector index. More are refused. */
-export const dimensionsMax = 4096;
+const dimensionsMax = 4096;
 const nonKeyAttributesMax = 20;
 const searchAttributesMax = 20;
 
