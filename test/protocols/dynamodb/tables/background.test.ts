@@ -74,6 +74,8 @@ test("an index that is dropped while it is built leaves nothing behind", async (
   const drop = { TableName, GlobalSecondaryIndexUpdates: [{ Delete: { IndexName: "by-group" } }] };
   await expect(tables.call("UpdateTable", drop)).rejects.toThrow("resource allocation phase");
   await expect(tables.call("DeleteTable", { TableName })).rejects.toThrow("indexes are being");
+  const second = tables.call("UpdateTable", addingIndex(TableName, "other"));
+  await expect(second).rejects.toThrow("Only 1 online index");
   await tables.until(async () => (await indexOf(tables)).Backfilling !== false, 1);
   await tables.call("UpdateTable", drop);
   await tables.idle();
