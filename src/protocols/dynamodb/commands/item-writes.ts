@@ -46,7 +46,7 @@ function outcomeOf(failure: Failure): WriteOutcome {
     return failure;
   }
   return failure === "tooLarge"
-    ? new TableError("ValidationException", "The request would write too much to the indexes")
+    ? new TableError("ValidationException", "The request would read or write too much at once")
     : new TableError("InternalServerError", "Internal server error");
 }
 

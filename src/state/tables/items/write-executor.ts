@@ -206,7 +206,7 @@ export class WriteExecutor {
   #plan(action: Action, key: Uint8Array): Plan {
     const table = this.#tableOf(action);
     const before = readItemAt(this.#transaction, key);
-    this.#writer.expend(before?.sizeBytes ?? 0);
+    this.#writer.expend(before?.record.length ?? 0);
     checkCondition(action, before);
     return { action, table, key, before, after: itemAfter(table, action, before), isExpiry: false };
   }

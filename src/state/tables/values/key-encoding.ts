@@ -2,7 +2,7 @@
 // partitions. No encoding is a prefix of another, so several can follow each other in one key.
 
 import { md5 } from "@noble/hashes/legacy.js";
-import { concatBytes, utf8, writeU32 } from "../../../base/index.ts";
+import { copyOfPart, utf8, writeU32 } from "../../../base/index.ts";
 import type { ScalarValue } from "./attribute-value.ts";
 import { fromBase64 } from "./binary.ts";
 import { exponentMin, toScientific } from "./numbers.ts";
@@ -10,7 +10,12 @@ import { exponentMin, toScientific } from "./numbers.ts";
 /** As much of the MD5 as keys hold. */
 export const digestBytes = 8;
 
-const digestSalt = utf8("Outliers");
+/** What AWS hashes begins with this text. */
+const salted = md5.create().update(utf8("Outliers"));
+/** Used again and again: making one takes longer than a digest. */
+const hasher = md5.create();
+const wholeDigest = new Uint8Array(md5.outputLen);
+
 const [negativeMark, zeroMark, positiveMark] = [1, 2, 3];
 
 function digitPairAt(digits: string, at: number): number {
@@ -94,8 +99,12 @@ export function encodeKeyPrefix(prefix: ScalarValue): Uint8Array {
 }
 
 function digestOfParts(parts: readonly Uint8Array[]): Uint8Array {
-  const digest = md5(concatBytes([digestSalt, ...parts]));
-  return digest.slice(0, digestBytes);
+  salted._cloneInto(hasher);
+  for (const part of parts) {
+    hasher.update(part);
+  }
+  hasher.digestInto(wholeDigest);
+  return copyOfPart(wholeDigest, 0, digestBytes);
 }
 
 /** Orders the partitions of a table or an index, given the values of their HASH attributes. */

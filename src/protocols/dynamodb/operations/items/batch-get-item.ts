@@ -37,6 +37,9 @@ const keysMax = 100;
 /** @limit dynamodb: Size of the items that a BatchGetItem reads. The rest are `UnprocessedKeys`. */
 const readBytesMax = 16 * 1024 * 1024;
 
+/** Numbers like 1e125 make JSON far longer than its item, so beyond this factor it counts too. */
+const expansionMax = 4;
+
 interface TableRequest {
   /** As it was given. */
   readonly tableName: string;
@@ -76,7 +79,7 @@ function readAll(
     const items: JsonPart[] = [];
     for (const [position, itemKey] of at.entries()) {
       const stored = readBytes > readBytesMax ? undefined : readItemAt(data, itemKey);
-      readBytes += stored?.sizeBytes ?? 0;
+      readBytes += stored ? Math.max(stored.sizeBytes, stored.record.length / expansionMax) : 0;
       if (readBytes > readBytesMax) {
         unprocessed.push([tableName, { ...members, Keys: keys.slice(position) }]);
         break;
