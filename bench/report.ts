@@ -7,6 +7,7 @@
 
 import { readFile, writeFile } from "node:fs/promises";
 import { page, table } from "../scripts/reference/markdown.ts";
+import { dynamoDbRow } from "./dynamodb/comparison.ts";
 import { plotSvg } from "./harness/plot.ts";
 import type { Results } from "./harness/results.ts";
 import { plots } from "./etcd/scaling.ts";
@@ -53,9 +54,14 @@ const etcdRows = latest(
       .toArray(),
   ({ row, nodes, keys }) => `${row} ${nodes} ${keys}`,
 );
-const cacheRows = latest(
+const protocolRows = latest(
   ({ doors }) => doors,
-  ({ row }) => row,
+  ({ row, peer }) => `${row} ${peer}`,
+);
+
+/** Of DynamoDB, those that some run has measured, the fastest first. */
+const emulators = ["dynoxide", "dynalite"].filter((name) =>
+  protocolRows.some(({ peer }) => peer === name),
 );
 
 function besideEtcd(members: number): string {
@@ -75,10 +81,10 @@ function besideEtcd(members: number): string {
   );
 }
 
-function besideCache(name: string): string {
+function besidePeer(name: string): string {
   return table(
     ["Row", "One member", "Three members", `${name}, per second`, "Version"],
-    cacheRows
+    protocolRows
       .filter(({ peer }) => peer === name)
       .map(({ row, peerPerSecond, perSecond, run }) => [
         row,
@@ -168,15 +174,23 @@ const headlineRows = {
   "Redis `GET`, 1 client": "Redis get, 1 client",
   "Redis scripts: BullMQ jobs done": "jobs of BullMQ, done",
   "Memcached `set`, 50 clients": "Memcached set, 50 clients",
+  ...Object.fromEntries(
+    (emulators.length === 0 ? [] : ["PutItem", "GetItem", "Query"]).map((operation) => [
+      `DynamoDB \`${operation}\`, 50 clients, beside ${emulators[0]}`,
+      dynamoDbRow(operation),
+    ]),
+  ),
 };
 
 function headline(): string {
   const cells = [
     ...etcdRows.filter(({ keys, run }) => keys === run.options.keys),
-    ...cacheRows.flatMap(({ row, perSecond: [one, three], peerPerSecond, run }) => [
-      { row, nodes: 1, ratio: one / peerPerSecond, run },
-      { row, nodes: 3, ratio: three / peerPerSecond, run },
-    ]),
+    ...protocolRows
+      .filter(({ peer }) => peer !== emulators[1])
+      .flatMap(({ row, perSecond: [one, three], peerPerSecond, run }) => [
+        { row, nodes: 1, ratio: one / peerPerSecond, run },
+        { row, nodes: 3, ratio: three / peerPerSecond, run },
+      ]),
   ];
   const rows = Object.entries(headlineRows).map(([title, name]) => {
     const own = [1, 3].map((members) => {
@@ -198,8 +212,13 @@ const blocks = [
   "## Beside etcd",
   "Pairs are Quorate / etcd. The number in a row's name is that of the requests in flight.",
   ...["### Three members", besideEtcd(3), "### One member", besideEtcd(1)],
-  ...["## Beside Redis", besideCache("redis-server")],
-  ...["## Beside Memcached", besideCache("memcached")],
+  ...["## Beside Redis", besidePeer("redis-server")],
+  ...["## Beside Memcached", besidePeer("memcached")],
+  ...emulators.flatMap((name) => [
+    `## DynamoDB's API beside ${name}`,
+    `${name} keeps its data in memory alone. Items have 300 bytes.`,
+    besidePeer(name),
+  ]),
   ...["## Memory and restarts", "Resident memory of the largest member.", largeStores()],
   ...["## Large deletions and many leases", "One member. Less is better.", bulkCosts()],
   ...["## Beside the log alone", "One member, and its log with equal batches.", logShares()],

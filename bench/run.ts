@@ -1,4 +1,4 @@
-// npm run bench: Quorate beside etcd, redis-server and memcached in one run.
+// npm run bench: Quorate beside etcd, redis-server, memcached and DynamoDB emulators in one run.
 //
 // All of a kind run at the same time and alternate, row by row and round by round. The figures are
 // medians of rounds, and what counts is their ratio. Without an `etcd` on the PATH only those of
@@ -7,7 +7,8 @@
 //   npm run bench -- --nodes=3 --rounds=5 --seconds=2 --rows="put, 100,range" --keys=100000 --json
 //
 // `--rows` takes names of rows, and words that names have. Without it h2load checks the figures,
-// and the rows of Redis and Memcached clients follow (redis/comparison.ts).
+// and the rows of Redis and Memcached clients follow (redis/comparison.ts), then those of DynamoDB
+// clients (dynamodb/comparison.ts). `--rows=DynamoDB`, or `npm run bench:dynamodb`, chooses these.
 // `--all` adds the rows with a million keys and a restart (storage/million.ts), large deletions and
 // many leases (storage/bulk.ts), the comparison with what is possible (etcd/limits.ts) and the
 // curves (etcd/scaling.ts):
@@ -22,6 +23,8 @@ import { parseArgs } from "node:util";
 import { quorateVersion } from "../src/server/index.ts";
 import { readArguments } from "../test/support/read-arguments.ts";
 import { measureBulk } from "./storage/bulk.ts";
+import { measureDynamoDb } from "./dynamodb/comparison.ts";
+import { peerVersions } from "./dynamodb/peers.ts";
 import { clientRows } from "./etcd/client-rows.ts";
 import { measureProtocols } from "./redis/comparison.ts";
 import { firstPuts, firstWatches, measureFirstSeconds } from "./etcd/first-seconds.ts";
@@ -63,6 +66,12 @@ function readOptions(): Options {
   };
 }
 
+const dynamoDbRows = "DynamoDB";
+
+function wantsDynamoDb({ only }: Options): boolean {
+  return only.length === 0 || only.includes(dynamoDbRows);
+}
+
 /** What a client costs is another question than what a store does: asked only by name. */
 function chosenRows(only: readonly string[]): readonly Row[] {
   const known = [...rows, ...securedRows, ...(only.length === 0 ? [] : clientRows)];
@@ -72,8 +81,8 @@ function chosenRows(only: readonly string[]): readonly Row[] {
       only.length === 0 ||
       only.some((part) => (isNamed(part) ? name === part : name.includes(part))),
   );
-  if (chosen.length === 0) {
-    const names = known.map(({ name }) => name);
+  if (chosen.length === 0 && !only.includes(dynamoDbRows)) {
+    const names = [...known.map(({ name }) => name), dynamoDbRows];
     throw new Error(`no such row; there are: ${names.join(", ")}`);
   }
   return chosen;
@@ -85,14 +94,18 @@ function describeVersion(): string {
   return `${quorateVersion()} (${commit})`;
 }
 
-function describeMachine(options: Options): string {
+function describeMachine(options: Options, hasEtcdRows: boolean): string {
   const { model } = cpus()[0] ?? { model: "unknown processor" };
-  const etcd = systemNames.includes("etcd")
-    ? `, beside ${etcdVersion().replace(" Version:", "")}`
-    : "";
+  const peers = [
+    ...(hasEtcdRows && systemNames.includes("etcd")
+      ? [etcdVersion().replace(" Version:", "")]
+      : []),
+    ...(wantsDynamoDb(options) ? [...peerVersions()].map((peer) => peer.join(" ")) : []),
+  ];
+  const beside = peers.length === 0 ? "" : `, beside ${peers.join(", ")}`;
   const memory = Math.round(totalmem() / 2 ** 30);
   return (
-    `${cpus().length} cores (${model.trim()}), ${memory} GiB, Node.js ${process.version}${etcd}; ` +
+    `${cpus().length} cores (${model.trim()}), ${memory} GiB, Node.js ${process.version}${beside}; ` +
     `medians of ${options.rounds} rounds of ${options.seconds} s.`
   );
 }
@@ -131,13 +144,16 @@ async function main(): Promise<void> {
     : undefined;
   const results: Results = {
     version: describeVersion(),
-    machine: describeMachine(options),
+    machine: describeMachine(options, chosen.length > 0),
     options,
     figures: [...figures, ...(large?.figures ?? [])],
     resident,
     stores: large?.stores ?? [],
     bulk: options.all ? await measureBulk(options.rounds) : [],
-    doors: options.only.length === 0 ? await measureProtocols(options) : [],
+    doors: [
+      ...(options.only.length === 0 ? await measureProtocols(options) : []),
+      ...(wantsDynamoDb(options) ? await measureDynamoDb(options) : []),
+    ],
     limits: options.all
       ? await measureLimits(options.rounds, options.seconds)
       : { log: [], h2load: options.only.length === 0 ? await withH2load() : undefined },

@@ -43,6 +43,25 @@ export function median(values: readonly number[]): number {
   return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
 }
 
+/** The median rate on each port. All are warmed up first, and then take turns round by round. */
+export async function alternate(
+  ports: readonly number[],
+  rounds: number,
+  measureRate: (port: number) => Promise<number>,
+  warmUpPort: (port: number) => Promise<unknown> = measureRate,
+): Promise<number[]> {
+  for (const port of ports) {
+    await warmUpPort(port);
+  }
+  const rates = ports.map((): number[] => []);
+  for (let round = 0; round < rounds; round++) {
+    for (const [at, port] of ports.entries()) {
+      rates[at]?.push(await measureRate(port));
+    }
+  }
+  return rates.map(median);
+}
+
 export const systemNames: readonly SystemName[] = hasEtcd() ? ["quorate", "etcd"] : ["quorate"];
 
 /** Starts a cluster of each system, filled, and stops them when `use` has ended. */
@@ -75,7 +94,7 @@ async function warmUp(run: () => Promise<number>): Promise<void> {
 }
 
 /** What goes on in the background would slow down the next round, which is the other system's. */
-async function untilAtRest(system: System): Promise<void> {
+export async function untilAtRest(system: System): Promise<void> {
   const endMs = performance.now() + restingWaitMsMax;
   for (let share = 1; share >= restingCoreShare && performance.now() < endMs;) {
     const before = system.usage().cpuSeconds;

@@ -19,7 +19,7 @@ export interface Results {
   readonly resident: Readonly<Record<string, number>>;
   readonly stores: readonly StoreFigures[];
   readonly bulk: readonly BulkFigures[];
-  /** Of Redis and Memcached clients. */
+  /** Of Redis, Memcached and DynamoDB clients. */
   readonly doors: readonly ProtocolFigures[];
   readonly limits: LimitFigures;
   readonly scaling: readonly Point[];

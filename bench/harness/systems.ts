@@ -235,9 +235,14 @@ export class System {
     return found.reduce((sum, file) => sum + (file?.size ?? 0), 0);
   }
 
-  /** The process that led when the members were started. */
+  /** For clients, of the member that led when the members were started. */
+  get leaderPort(): number {
+    return Number(this.endpoints[0]?.split(":")[1]);
+  }
+
+  /** The process of that member. */
   leaderPid(): number {
-    const port = Number(this.endpoints[0]?.split(":")[1]);
+    const port = this.leaderPort;
     return this.#children[this.#nodes.findIndex((node) => node.clientPort === port)]?.pid ?? 0;
   }
 

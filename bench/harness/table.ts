@@ -19,7 +19,13 @@ const columns = [
 const mib = 1024 * 1024;
 
 export function printTable(results: Results): void {
-  const { figures, resident, stores, doors, limits } = results;
+  const etcdLines = results.figures.length === 0 ? [] : [...describeEtcdRows(results), ""];
+  const lines = [...etcdLines, ...results.doors.map(describeProtocolRow)];
+  process.stdout.write(`${lines.join("\n")}\n`);
+}
+
+function describeEtcdRows(results: Results): string[] {
+  const { figures, resident, stores, limits } = results;
   const lines = [columns.map(([name, width], i) => pad(name, width, i === 2 || i === 3)).join(" ")];
   for (const each of figures) {
     const peer = figures.find(
@@ -73,8 +79,7 @@ export function printTable(results: Results): void {
   if (limits.h2load !== undefined) {
     lines.push(`h2load: ${JSON.stringify(limits.h2load)}`);
   }
-  lines.push("", ...doors.map(describeProtocolRow));
-  process.stdout.write(`${lines.join("\n")}\n`);
+  return lines;
 }
 
 function pad(text: string, width: number, left: boolean): string {

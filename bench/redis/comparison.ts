@@ -17,7 +17,7 @@ import { isRedisInstalled, RedisServer } from "../../test/protocols/redis/compar
 import { ClusterProcesses } from "../../test/support/processes.ts";
 import { measureConnecting, reconnectingClients } from "./connecting.ts";
 import { type JobStep, jobSteps, measureJobs } from "./job-queues.ts";
-import { median } from "../harness/measure.ts";
+import { alternate } from "../harness/measure.ts";
 import { measureMemcached, type MemcachedLoad } from "./memcached-clients.ts";
 import { queueClients, queueLoads } from "./queues.ts";
 import { redisBenchmark, type RedisClients } from "./redis-benchmark.ts";
@@ -40,7 +40,7 @@ export const redisFlags: readonly string[] = [
 /** Requests or jobs a second in one row. */
 export interface ProtocolFigures {
   readonly row: string;
-  readonly peer: "redis-server" | "memcached";
+  readonly peer: "redis-server" | "memcached" | "dynalite" | "dynoxide";
   readonly peerPerSecond: number;
   /** Of one member, and of the leader of three. */
   readonly perSecond: readonly [number, number];
@@ -150,18 +150,9 @@ export async function measureProtocols(
   await using three = await ClusterProcesses.start(3);
   const clusterPorts = await Promise.all([one, three].map(leaderPortOf));
 
-  const compare: Compare = async (row, { name, port }, measureRate, warmUp = measureRate) => {
-    const ports = [port, ...clusterPorts];
-    for (const each of ports) {
-      await warmUp(each);
-    }
-    const rates = ports.map((): number[] => []);
-    for (let round = 0; round < rounds; round++) {
-      for (const [at, each] of ports.entries()) {
-        rates[at]?.push(await measureRate(each));
-      }
-    }
-    const [peerPerSecond, ofOne, ofThree] = rates.map(median) as [number, number, number];
+  const compare: Compare = async (row, { name, port }, measureRate, warmUp) => {
+    const rates = await alternate([port, ...clusterPorts], rounds, measureRate, warmUp);
+    const [peerPerSecond, ofOne, ofThree] = rates as [number, number, number];
     const figures = { row, peer: name, peerPerSecond, perSecond: [ofOne, ofThree] } as const;
     all.push(figures);
     onFigures(figures);
