@@ -5,6 +5,7 @@ import { backupOperations } from "./backups/index.ts";
 import { endpointOperations } from "./describe-endpoints.ts";
 import { itemOperations } from "./items/index.ts";
 import { queryOperations } from "./queries/index.ts";
+import { statementOperations } from "./statements/index.ts";
 import { streamOperations } from "./streams/index.ts";
 import { catalogOperations } from "./tables/index.ts";
 
@@ -14,6 +15,7 @@ const tableOperations: Handlers = {
   ...endpointOperations,
   ...itemOperations,
   ...queryOperations,
+  ...statementOperations,
 };
 
 /** Those that AWS does not have. */
