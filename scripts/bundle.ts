@@ -33,9 +33,11 @@ const options = {
   absWorkingDir: root,
   bundle: true,
   packages: "external",
-  // One small function is used, and loading the package's modules would slow every start.
+  // Little of these is used, and loading their modules would slow every start.
   alias: {
     "@exodus/bytes/encoding-lite.js": "./node_modules/@exodus/bytes/fallback/encoding.api.js",
+    "@noble/hashes/legacy.js": "./node_modules/@noble/hashes/legacy.js",
+    "decimal.js": "./node_modules/decimal.js/decimal.mjs",
   },
   platform: "node",
   target: "node26",
