@@ -2,7 +2,8 @@
 //
 // Without users any signature is taken, and so is none. With users it must be that of an access
 // key. Programs that have no key, such as quoratectl, send `Authorization: Bearer` with a token of
-// etcd's API, or have a client certificate.
+// etcd's API. As at the JSON gateway, a client certificate names no user: it may be that of a proxy
+// that calls for anybody.
 
 import {
   AccessKeyLogin,
@@ -49,9 +50,8 @@ function loggedIn({ handle }: Admission, caller: Caller): Caller {
 }
 
 function identifyNow(admission: Admission, request: HttpRequest): Identity | Promise<Identity> {
-  const { address, certificateCommonName, isLocalOrCertified = false } = request.peer;
-  const origin = { address, certificateName: certificateCommonName, isLocalOrCertified };
-  const client = new ConnectedClient(admission, origin);
+  const { address, isLocalOrCertified = false } = request.peer;
+  const client = new ConnectedClient(admission, { address, isLocalOrCertified });
   const authorization = request.header("authorization");
   const isBearer = authorization?.startsWith(bearer) === true;
   const signature = isBearer ? undefined : signatureOf(request, authorization);
@@ -63,7 +63,7 @@ function identifyNow(admission: Admission, request: HttpRequest): Identity | Pro
   const token = authorization?.slice(bearer.length).trim() || undefined;
   const found =
     signature === undefined
-      ? admission.authenticate({ ...origin, token })
+      ? admission.authenticate({ address, token })
       : signerOf(admission, client, request, signature);
   return found.then((caller) => ({ caller: loggedIn(admission, caller), region }));
 }

@@ -87,3 +87,20 @@ it("verifies the signatures of boto3 over TLS, on an address of its own", async 
   const unsigned = await overHttp2(url, target, "{}", { ca: authority.cert });
   expect(unsigned.body).toContain("MissingAuthenticationTokenException");
 }, 60_000);
+
+it("takes no certificate for a user, since a proxy would lend it to anybody", async () => {
+  using folder = new CertificateFolder();
+  const authority = folder.authority("ca");
+  const { certFile, keyFile } = authority.leaf("server");
+  await using node = await startNode({
+    memory: true,
+    dynamoDbUrls: "https://127.0.0.1:0",
+    tls: { client: { certFile, keyFile, trustedCaFile: authority.caFile } },
+  });
+  const { cert, key } = authority.leaf("root", { commonName: "root" });
+  const list = () =>
+    overHttp2(node.dynamoDbUrls[0] ?? "", target, "{}", { ca: authority.cert, cert, key });
+  expect((await list()).status).toBe(200);
+  await enableUsers(node);
+  expect((await list()).body).toContain("MissingAuthenticationTokenException");
+}, 60_000);
