@@ -67,6 +67,7 @@ describe("defaults", () => {
       redisStandalone: false,
       memcachedOnClientUrls: true,
       dynamoDbOnClientUrls: true,
+      tableQuotaBytes: 8 * 1024 ** 3,
       bcryptCost: 10,
       authTokenTtlMs: 300_000,
       jwt: undefined,

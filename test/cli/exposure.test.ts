@@ -37,7 +37,8 @@ const users = "whoever: etcdctl auth enable, or --client-cert-auth --trusted-ca-
 it.each([
   [[], []],
   [["--cors=*"], ["any web page: --cors=ORIGIN in place of *"]],
-  [["--cors=*", "--enable-grpc-gateway=false"], []],
+  [["--cors=*", "--enable-grpc-gateway=false", "--dynamodb=false"], []],
+  [["--cors=*", "--enable-grpc-gateway=false"], ["any web page: --cors=ORIGIN in place of *"]],
   [everywhere, [users]],
   [overTls, [users]],
   [[...overTls, "--client-cert-auth", "--trusted-ca-file=ca"], []],

@@ -106,6 +106,7 @@ describe.each(services)("%s", (service) => {
       "grpc.health.v1.Health",
       v1,
       "grpc.reflection.v1alpha.ServerReflection",
+      "quoratepb.AccessKeys",
       "v3electionpb.Election",
       "v3lockpb.Lock",
     ]);

@@ -18,6 +18,16 @@ const target = { "x-amz-target": "DynamoDB_20120810.DescribeEndpoints" };
 const describeEndpoints = requestText("DescribeEndpoints");
 const bytesMax = 16 * 1024 * 1024;
 
+async function createTable(db: RawDynamoDb, TableName: string): Promise<void> {
+  await db.call("CreateTable", {
+    TableName,
+    AttributeDefinitions: [{ AttributeName: "pk", AttributeType: "S" }],
+    KeySchema: [{ AttributeName: "pk", KeyType: "HASH" }],
+    BillingMode: "PAY_PER_REQUEST",
+  });
+  await db.call("DescribeTable", { TableName });
+}
+
 function bodyOfSize(sizeBytes: number): string {
   return `{"a":"${"x".repeat(sizeBytes - 8)}"}`;
 }
@@ -100,6 +110,35 @@ describe("a connection", () => {
   ])("refuses an ambiguous length: %j", async (header) => {
     const wire = new Wire(member().url).send(requestText("DescribeEndpoints", "{}", header));
     expect(await wire.statuses(1)).toEqual([400]);
+  });
+
+  it("changes nothing by half a request", async () => {
+    const TableName = "halves";
+    await createTable(member(), TableName);
+    const Item = { pk: { S: "a" } };
+    const put = requestText("PutItem", `${JSON.stringify({ TableName, Item })} `);
+    await once(new Wire(member().url).socket.end(put.slice(0, -1)), "close");
+    expect(await member().call("GetItem", { TableName, Key: Item })).toEqual({});
+  });
+
+  it("executes no further request while its client does not read", async () => {
+    const TableName = "unread";
+    await createTable(member(), TableName);
+    const Key = { pk: { S: "a" } };
+    await member().call("PutItem", { TableName, Item: { ...Key, v: { S: "x".repeat(400_000) } } });
+    const wire = new Wire(member().url);
+    const get = requestText("GetItem", JSON.stringify({ TableName, Key }));
+    const remove = requestText("DeleteItem", JSON.stringify({ TableName, Key }));
+    wire.send(get.repeat(60) + remove).socket.pause();
+    const isThere = async () =>
+      "Item" in (await member().call("GetItem", { TableName, Key, ProjectionExpression: "pk" }));
+    for (let round = 0; round < 100; round++) {
+      expect(await isThere()).toBe(true);
+    }
+    wire.socket.resume();
+    await expect.poll(isThere).toBe(false);
+    expect(new Set(await wire.statuses(61))).toEqual(new Set([200]));
+    expect(wire.received.length).toBeGreaterThan(60 * 400_000);
   });
 
   it("is closed if its client asks for that, and when the member stops", async () => {
@@ -208,13 +247,7 @@ it("throttles a client beyond its rate, counts requests, and logs slow ones", as
 it("counts tables, items and their bytes", async () => {
   await using db = await startDynamoDb();
   for (const TableName of ["one", "two"]) {
-    await db.call("CreateTable", {
-      TableName,
-      AttributeDefinitions: [{ AttributeName: "pk", AttributeType: "S" }],
-      KeySchema: [{ AttributeName: "pk", KeyType: "HASH" }],
-      BillingMode: "PAY_PER_REQUEST",
-    });
-    await db.call("DescribeTable", { TableName });
+    await createTable(db, TableName);
     for (const S of ["a", "b"]) {
       await db.call("PutItem", { TableName, Item: { pk: { S }, text: { S: "x".repeat(1_000) } } });
     }

@@ -123,6 +123,9 @@ it("has a route for every method but those that etcd gives none", () => {
     "grpc.health.v1.Health/Watch",
     "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
     "grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
+    "quoratepb.AccessKeys/AccessKeyCreate",
+    "quoratepb.AccessKeys/AccessKeyDelete",
+    "quoratepb.AccessKeys/AccessKeyList",
   ]);
   expect([...routed].filter((path) => !declared.includes(path))).toEqual([]);
 });
