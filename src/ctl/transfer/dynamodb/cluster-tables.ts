@@ -1,5 +1,5 @@
 // DynamoDB's API on the client port of the cluster. quoratectl has no access key: the member knows
-// it by the token of its user, or by its certificate.
+// it by the token of its user. As for the JSON gateway, a certificate names no user.
 
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
@@ -170,6 +170,9 @@ function replyOf(endpoint: string, status: number, answer: string): Json {
     const hint = "tables need members of Quorate 0.3.0 or later that serve DynamoDB on this port";
     throw new ApiError(endpoint, status, `HTTP status ${status}`, "no answer of DynamoDB", hint);
   }
-  const hint = type === "MissingAuthenticationTokenException" ? "give --user" : undefined;
+  const hint =
+    type === "MissingAuthenticationTokenException"
+      ? "give --user with a password: for tables a certificate names no user"
+      : undefined;
   throw new ApiError(server, status, type, fields["message"] ?? fields["Message"] ?? "", hint);
 }

@@ -1,6 +1,8 @@
 // DynamoDB's API at the endpoint that an import reads, by AWS's SDK. The SDK is an optional
 // dependency, so only a dynamic import may name this file.
 
+import type { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import {
   DescribeTableCommand,
   DescribeTimeToLiveCommand,
@@ -23,6 +25,12 @@ const commands = {
   ListTagsOfResource: ListTagsOfResourceCommand,
   Scan: ScanCommand,
 } as const;
+
+/** An HTTP request or response inside the SDK. */
+interface Message {
+  body: unknown;
+  readonly statusCode?: number;
+}
 
 type SdkError = Error & { readonly $metadata?: { readonly httpStatusCode?: number } };
 
@@ -52,50 +60,64 @@ export class SourceEndpoint implements TableApi, Disposable {
     this.#client.destroy();
   }
 
-  /** Input and reply are as on the wire, with binary values in base64. */
   async call<Reply = Json>(operation: string, input: Json): Promise<Reply> {
-    const command = commands[operation as keyof typeof commands] as typeof ScanCommand;
-    const attempt = async (): Promise<unknown> => {
-      try {
-        const given = JSON.parse(JSON.stringify(input), fromBase64) as never;
-        return await this.#client.send(new command(given), { abortSignal: this.#stop });
-      } catch (error) {
-        throw this.#failureOf(error as SdkError);
-      }
-    };
+    const attempt = (): Promise<unknown> =>
+      this.#send(operation, input).catch((error: SdkError) => {
+        throw this.#failureOf(error);
+      });
     const patienceMs = (error: unknown): number =>
       this.#hasAnswered && !(error instanceof ApiError && error.status < 500) ? outageMsMax : 0;
     const reply = await withBackoff(attempt, patienceMs, this.#stop);
     this.#hasAnswered = true;
-    return JSON.parse(JSON.stringify(reply, toBase64)) as Reply;
+    return reply as Reply;
+  }
+
+  /**
+   * The SDK finds credentials, signs, repeats and reads errors, but the JSON passes it by: its
+   * decoder drops an attribute that is named `__proto__`, and members that are newer than it.
+   */
+  async #send(operation: string, input: Json): Promise<unknown> {
+    const Command = commands[operation as keyof typeof commands] as typeof ScanCommand;
+    const command = new Command({ TableName: undefined });
+    let reply = "";
+    command.middlewareStack.add(
+      (next) => (args) => {
+        (args.request as Message).body = JSON.stringify(input);
+        return next(args);
+      },
+      { step: "build", priority: "high" },
+    );
+    command.middlewareStack.add(
+      (next) => async (args) => {
+        const result = await next(args);
+        const response = result.response as Message;
+        if (response.statusCode === 200) {
+          reply = await text(response.body as Readable);
+          response.body = Buffer.from("{}");
+        }
+        return result;
+      },
+      { step: "deserialize", priority: "low" },
+    );
+    await this.#client.send(command, { abortSignal: this.#stop });
+    return JSON.parse(reply);
   }
 
   #failureOf(error: SdkError): CommandError {
-    const [text = ""] = (textOf(error) || error.name).split("\n");
+    const [reason = ""] = (textOf(error) || error.name).split("\n");
     const status = error.$metadata?.httpStatusCode;
     if (status !== undefined && status !== 200) {
-      return new ApiError(this.#name, status, error.name, text);
+      return new ApiError(this.#name, status, error.name, reason);
     }
     const hint =
       error.name === "CredentialsProviderError"
         ? "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE"
         : undefined;
-    return new CommandError(exitCodes.badConnection, `${this.#name}: ${text}`, hint);
+    return new CommandError(exitCodes.badConnection, `${this.#name}: ${reason}`, hint);
   }
 }
 
 /** The SDK has no default, and emulators take any. */
 function configuredRegion(): Promise<string> {
   return new DynamoDBClient().config.region().catch(() => "us-east-1");
-}
-
-/** By the holder's own value, since a Buffer has turned itself into JSON by now. */
-function toBase64(this: Json, name: string, value: unknown): unknown {
-  const own = this[name];
-  return own instanceof Uint8Array ? Buffer.from(own).toString("base64") : value;
-}
-
-/** The only values in a request are those of a key. */
-function fromBase64(name: string, value: unknown): unknown {
-  return name === "B" && typeof value === "string" ? Buffer.from(value, "base64") : value;
 }
