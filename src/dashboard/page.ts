@@ -5,6 +5,7 @@
 const views = [
   ["keys", "Keys"],
   ["redis", "Redis"],
+  ["tables", "Tables"],
   ["changes", "Changes"],
   ["leases", "Locks"],
   ["cluster", "Cluster"],
@@ -15,12 +16,12 @@ const views = [
 const verbatim = 'autocomplete="off" autocapitalize="none" spellcheck="false"';
 
 /** A list of keys beside the chosen one, which on a phone takes its place. */
-function panes(id: string, name: string, list: string): string {
+function panes(id: string, name: string, list: string, listed = "keys"): string {
   return `
 <section id="${id}" class="view panes" aria-label="${name}" hidden>
 <div class="pane list">${list}</div>
 <div class="pane detail">
-<button id="${id}-back" class="back" type="button">Back to the keys</button>
+<button id="${id}-back" class="back" type="button">Back to the ${listed}</button>
 <div id="${id}-key" class="chosen"></div>
 </div>
 </section>`;
@@ -49,6 +50,18 @@ const redisList = `
 <p id="redis-state" class="quiet" role="status"></p>
 <ul id="redis-keys"></ul>
 <button id="redis-more" type="button" class="plain" hidden>Show more</button>
+</div>
+`;
+
+const tablesList = `
+<div class="bar">
+<input id="tables-search" type="search" placeholder="Find tables" aria-label="Find tables"
+ ${verbatim}>
+<button id="tables-reload" type="button">Reload</button>
+</div>
+<div class="rows">
+<p id="tables-state" class="quiet" role="status"></p>
+<ul id="tables-list"></ul>
 </div>
 `;
 
@@ -180,6 +193,7 @@ ${views.map(([id, name]) => `<a href="#${id}">${name}</a>`).join("\n")}
 </form>
 ${panes("keys", "Keys", keysList)}
 ${panes("redis", "Redis", redisList)}
+${panes("tables", "Tables", tablesList, "tables")}
 ${[changesView, leasesView, clusterView, usersView].join("\n")}
 </main>
 </body>

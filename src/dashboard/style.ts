@@ -205,6 +205,28 @@ td .name { white-space: pre-wrap; overflow-wrap: anywhere; }
 #timeline li { display: flex; align-items: baseline; gap: 10px; padding: 3px 0; }
 #own-permissions p + p { margin-top: 4px; }`;
 
+const tables = `
+#tables-key:empty::before { content: "Choose a table to see its items."; }
+.query, .query-keys { display: flex; flex-wrap: wrap; align-items: center; gap: 8px 16px; }
+.query-key, .order { display: flex; align-items: center; gap: 6px; max-width: 100%; }
+.query-key input { width: 150px; font-family: var(--mono); }
+.items { max-height: 38vh; overflow: auto; }
+.items th { position: sticky; top: 0; background: var(--panel); }
+.items th, .items td { padding: 4px 16px 4px 0; }
+.items td { font: 12.5px/1.5 var(--mono); }
+.items bdi { display: block; max-width: 260px; white-space: pre; overflow: hidden;
+  text-overflow: ellipsis; }
+.items button { display: block; }
+.items tbody tr { cursor: pointer; }
+.items tbody tr:hover { background: var(--hover); }
+.heading.pages { align-items: center; margin-top: 8px; }
+.item-detail .heading { align-items: center; margin-bottom: 8px; }
+.item-detail .problem { margin-bottom: 8px; }
+.item-detail pre { color: var(--text); }
+@media (min-width: 761px) {
+  #tables { grid-template-columns: 260px minmax(0, 1fr); }
+}`;
+
 const cluster = `
 .member { overflow-wrap: anywhere; }
 .address { display: block; margin-left: 16px; font: 12px var(--mono); color: var(--quiet);
@@ -231,7 +253,7 @@ const phone = `
   header { flex-wrap: wrap; padding: 0 12px; gap: 0 12px; }
   nav { position: fixed; inset: auto 0 0; z-index: 1; background: var(--panel);
     border-top: 1px solid var(--line); padding-bottom: env(safe-area-inset-bottom); }
-  nav a { flex: 1; justify-content: center; min-height: 48px; padding: 0; font-size: 13px;
+  nav a { flex: auto; justify-content: center; min-height: 48px; padding: 0; font-size: 13px;
     border: 0; border-top: 2px solid transparent; }
   main { padding-bottom: calc(49px + env(safe-area-inset-bottom)); }
   .locked main { padding: 0; }
@@ -257,4 +279,4 @@ const phone = `
   .small { font-size: 0; gap: 0; }
 }`;
 
-export const styleCss = `${colours}${frame}${keys}${lists}${cluster}${phone}\n`;
+export const styleCss = `${colours}${frame}${keys}${lists}${tables}${cluster}${phone}\n`;

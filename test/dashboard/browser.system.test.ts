@@ -1,27 +1,20 @@
 // The dashboard in a browser: every view, with the data of hostile users too, while a leader dies,
 // and with users who may do little.
 
-import axe from "axe-core";
-import { type Browser, chromium, type Locator, type Page, type Route } from "playwright-core";
+import type { Browser, Locator, Page, Route } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
-import { available, run } from "../support/programs.ts";
+import { run } from "../support/programs.ts";
+import {
+  expectAccessible,
+  hasBrowser,
+  hostile,
+  launchBrowser,
+  openPage,
+  waitMs,
+} from "./browser.ts";
 
-const program = "chromium";
-const flags = [
-  "--headless",
-  "--disable-gpu",
-  "--disable-quic",
-  "--no-first-run",
-  "--disable-background-networking",
-  "--disable-component-update",
-  "--disable-sync",
-];
-/** Slow machines take their time; whoever waits goes on at once when it is there. */
-const waitMs = 25_000;
-const hostile = '<img src=x onerror="window.hit=1"><script>window.hit=1</script>';
-
-describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90_000 }, () => {
+describe.skipIf(!hasBrowser())("the dashboard", { timeout: 90_000 }, () => {
   let cluster: TestCluster;
   let member: TestMember;
   let browser: Browser;
@@ -61,36 +54,15 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await page.getByRole("link", { name: view, exact: true }).click();
   }
 
-  async function expectAccessible(): Promise<void> {
-    await page.evaluate(axe.source);
-    const result = (await page.evaluate("axe.run()")) as axe.AxeResults;
-    const found = result.violations.map(
-      ({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(" ")}`,
-    );
-    expect(found).toEqual([]);
-  }
-
   beforeAll(async () => {
-    const executablePath = (await run("sh", "-c", `command -v ${program}`)).trim();
-    [cluster, browser] = await Promise.all([
-      startTestCluster(3),
-      chromium.launch({ executablePath, args: flags }),
-    ]);
+    [cluster, browser] = await Promise.all([startTestCluster(3), launchBrowser()]);
     const leader = await cluster.leader();
     member = cluster.members.find((each) => each !== leader) as TestMember;
     await put("config/app", '{"port":80,"id":12345678901234567890}');
     await put("config/other", "plain");
     await put("config/deep/one", "1");
     await put(`${hostile}/${hostile}`, hostile);
-    page = await browser.newPage();
-    page.setDefaultTimeout(waitMs);
-    page.on("pageerror", (error) => complaints.push(error.message));
-    page.on("console", (message) => {
-      if (/Content Security Policy|TrustedHTML/.test(message.text())) {
-        complaints.push(message.text());
-      }
-    });
-    await page.goto(`${member.clientUrl}/dashboard`);
+    page = await openPage(browser, `${member.clientUrl}/dashboard`, complaints);
   }, 120_000);
 
   afterAll(async () => {
@@ -110,7 +82,7 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await line("config/deep/one").waitFor();
     await page.getByLabel("Find keys by a part of their name").fill("");
     await line("app").waitFor();
-    await expectAccessible();
+    await expectAccessible(page);
   });
 
   it("says when it shows only the beginning of a value", async () => {
@@ -242,7 +214,7 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await page.goBack();
     await page.getByText("Changes were not followed").waitFor();
     expect(await page.locator("#changes-list button").count()).toBeGreaterThan(0);
-    await expectAccessible();
+    await expectAccessible(page);
   });
 
   it("shows locks, elections, Redis keys and what the cluster does", async () => {
@@ -252,12 +224,12 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await choose("Locks");
     await page.getByRole("row", { name: /^nightly lease/ }).waitFor();
     await page.getByRole("row", { name: /^chief host-1/ }).waitFor();
-    await expectAccessible();
+    await expectAccessible(page);
     await run("redis-cli", "-u", `redis://${member.endpoint}`, "HSET", "user:1", "name", "Ada");
     await choose("Redis");
     await page.getByRole("button", { name: /^user:1 .*hash/ }).click();
     await page.getByRole("row", { name: "name Ada" }).waitFor();
-    await expectAccessible();
+    await expectAccessible(page);
     // The member sends its beginning, which ends inside of a letter.
     await run(
       "redis-cli",
@@ -279,7 +251,7 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await page.getByText(/leads, in term/).waitFor();
     await page.getByText("Log writes, p99").waitFor();
     await page.emulateMedia({ colorScheme: "dark" });
-    await expectAccessible();
+    await expectAccessible(page);
   });
 
   it("goes on when the leader is killed", async () => {
@@ -305,7 +277,7 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await line("other").click();
     await page.getByLabel("Value", { exact: true }).getByText("after").waitFor();
     expect(await page.getByRole("tree").isVisible()).toBe(false);
-    await expectAccessible();
+    await expectAccessible(page);
     await page.goBack();
     await page.getByRole("tree").waitFor();
     await page.setViewportSize({ width: 1280, height: 800 });
@@ -325,7 +297,7 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await page.getByLabel("Password").fill("wrong");
     await press("Sign in");
     await page.getByText("Authentication failed").waitFor();
-    await expectAccessible();
+    await expectAccessible(page);
     await page.getByLabel("Password").fill("secret of ann");
     await press("Sign in");
     // Until the tree is read again, it is the one that everybody could see.
@@ -338,7 +310,7 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     expect(page.url()).not.toContain("secret");
     await choose("Users");
     await page.getByText("May change nothing here").waitFor();
-    await expectAccessible();
+    await expectAccessible(page);
     const { token } = await call("auth/authenticate", { name: "root", password: "secret of root" });
     const writing = { name: "reader", perm: { ...perm, permType: "READWRITE" } };
     await call("auth/role/grant", writing, token as string);

@@ -1,5 +1,5 @@
-// Calls the member that served this page over its JSON gateway. The token of a signed-in user is
-// kept by the browser until the page is closed, for this page alone.
+// Calls the member that served this page over its JSON gateway and DynamoDB's API. The token of a
+// signed-in user is kept by the browser until the page is closed, for this page alone.
 
 const timeoutMs = 5_000;
 const tokenName = "quorate-token";
@@ -24,6 +24,18 @@ export class GatewayError extends Error {
   }
 }
 
+/** An error reply of DynamoDB's API. */
+export class TableError extends GatewayError {
+  /** Such as "ValidationException". */
+  readonly type: string;
+
+  constructor(status: number, type: string, message: string) {
+    const code = type === "AccessDeniedException" ? permissionDenied : 0;
+    super(status >= 500 ? unavailable : code, message);
+    this.type = type;
+  }
+}
+
 interface Failure {
   readonly code?: number;
   readonly message?: string;
@@ -40,6 +52,29 @@ export class Gateway {
   /** Calls an endpoint of the dashboard's own API. */
   ask<Reply>(question: string, request: object = {}): Promise<Reply> {
     return this.#post<Reply>(`dashboard/data/${question}`, request);
+  }
+
+  /** Calls an operation of DynamoDB's API. Fails with TableError, or as fetch does. */
+  async callTables<Reply>(operation: string, input: object): Promise<Reply> {
+    const response = await fetch(".", {
+      method: "POST",
+      headers: {
+        "content-type": "application/x-amz-json-1.0",
+        "x-amz-target": `DynamoDB_20120810.${operation}`,
+        authorization: `Bearer ${this.#token ?? ""}`,
+      },
+      body: JSON.stringify(input),
+      signal: AbortSignal.timeout(timeoutMs),
+    });
+    if (response.ok) {
+      return response.json() as Promise<Reply>;
+    }
+    const failure = (await response.json().catch(() => ({}))) as Record<string, string | undefined>;
+    const message =
+      failure["message"] ??
+      failure["Message"] ??
+      `this port does not serve DynamoDB's API (HTTP status ${response.status})`;
+    throw new TableError(response.status, failure["__type"]?.replace(/.*#/, "") ?? "", message);
   }
 
   async #post<Reply>(path: string, request: object): Promise<Reply> {
@@ -140,6 +175,6 @@ export function failureText(error: unknown): string {
   if (error.code === permissionDenied) {
     return "This user may not do that.";
   }
-  const words = error.message.replace(/^etcdserver: /, "");
+  const words = error.message.replace(/^etcdserver: /, "").replace(/\.$/, "");
   return `${words.charAt(0).toUpperCase()}${words.slice(1)}.`;
 }

@@ -14,6 +14,7 @@ import { LeasesView } from "./live/leases.ts";
 import { RedisView } from "./redis/view.ts";
 import { UserPermissions } from "./permissions.ts";
 import { SignIn } from "./sign-in.ts";
+import { TablesView } from "./tables/view.ts";
 import { type View, Views } from "./views.ts";
 
 const pollIntervalMs = 2_000;
@@ -26,6 +27,7 @@ const views = new Views(
   new Map<string, View>([
     ["keys", new KeysView(gateway, permissions)],
     ["redis", new RedisView(gateway)],
+    ["tables", new TablesView(gateway, permissions)],
     ["changes", new ChangesView(gateway, permissions, openKey)],
     ["leases", new LeasesView(gateway, openKey)],
     ["cluster", new ClusterPage(gateway, watch)],
@@ -110,6 +112,7 @@ function welcome(user: string): void {
   }
   // Also skips the prompt about the previous user's unsaved changes.
   found("keys-key").replaceChildren();
+  found("tables-key").replaceChildren();
   history.replaceState(null, "");
   location.reload();
 }

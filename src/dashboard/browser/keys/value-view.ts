@@ -61,7 +61,7 @@ export function valueView(value: Uint8Array, sizeBytes = value.length): readonly
 }
 
 /** Syntax highlighting for names, strings and numbers. */
-function colouredJson(text: string): (Node | string)[] {
+export function colouredJson(text: string): (Node | string)[] {
   const pieces: (Node | string)[] = [];
   let at = 0;
   for (const match of text.matchAll(partPattern)) {
