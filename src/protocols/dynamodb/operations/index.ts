@@ -3,6 +3,7 @@
 import type { Handlers } from "../context.ts";
 import { backupOperations } from "./backups/index.ts";
 import { endpointOperations } from "./describe-endpoints.ts";
+import { exportOperations } from "./export.ts";
 import { itemOperations } from "./items/index.ts";
 import { queryOperations } from "./queries/index.ts";
 import { statementOperations } from "./statements/index.ts";
@@ -18,12 +19,10 @@ const tableOperations: Handlers = {
   ...statementOperations,
 };
 
-/** Those that AWS does not have. */
-const ownOperations: Handlers = {};
-
 /** By what stands before the dot in the header X-Amz-Target. */
 export const operationsByTarget: Readonly<Record<string, Handlers>> = {
   DynamoDB_20120810: tableOperations,
   DynamoDBStreams_20120810: streamOperations,
-  Quorate: ownOperations,
+  // AWS does not have these.
+  Quorate: exportOperations,
 };
