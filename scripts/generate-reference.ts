@@ -7,7 +7,7 @@ import { flagBlocks } from "./reference/flags.ts";
 import { limitBlocks } from "./reference/limits.ts";
 import { page } from "./reference/markdown.ts";
 import { metricBlocks } from "./reference/metrics.ts";
-import { etcdBlocks, memcachedBlocks } from "./reference/protocols.ts";
+import { dynamoDbBlocks, etcdBlocks, memcachedBlocks } from "./reference/protocols.ts";
 import { quoratectlBlocks } from "./reference/quoratectl.ts";
 import { redisBlocks } from "./reference/redis.ts";
 
@@ -22,6 +22,7 @@ const pages = [
   ["etcd-api", "etcd API", etcdBlocks()],
   ["redis-commands", "Redis commands", redisBlocks()],
   ["memcached-commands", "Memcached commands", memcachedBlocks()],
+  ["dynamodb-operations", "DynamoDB operations", dynamoDbBlocks()],
 ] as const;
 
 for (const [name, title, blocks] of pages) {

@@ -1,5 +1,6 @@
-// etcd's RPCs and Memcached's commands, from the tables that dispatch them.
+// etcd's RPCs, Memcached's commands and DynamoDB's operations, from the tables that dispatch them.
 
+import { operationsByTarget } from "../../src/protocols/dynamodb/index.ts";
 import { type Rpc, type RpcAccess, rpcTable } from "../../src/protocols/etcd/index.ts";
 import { binaryCommands } from "../../src/protocols/memcached/protocol/binary-commands.ts";
 import { metaCommands } from "../../src/protocols/memcached/protocol/meta-commands.ts";
@@ -31,6 +32,21 @@ export function etcdBlocks(): string[] {
         ["Method", "Kind", "With authentication on", "Served by learners"],
         rpcs.map((rpc) => [code(rpc.method), streams[rpc.kind], callers[rpc.access], rpc.learner]),
       ),
+    ]),
+  ];
+}
+
+export function dynamoDbBlocks(): string[] {
+  return [
+    "These operations are served, with `X-Amz-Target` set to the heading, a dot and the name. " +
+      "Any other gets `UnknownOperationException`. The [guide](../dynamodb.md) lists " +
+      "differences from AWS. Those of `Quorate` are for `quoratectl`, and may change.",
+    ...Object.entries(operationsByTarget).flatMap(([target, handlers]) => [
+      `## ${target}`,
+      Object.keys(handlers)
+        .sort()
+        .map((name) => `- ${code(name)}`)
+        .join("\n"),
     ]),
   ];
 }
