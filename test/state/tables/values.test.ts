@@ -1,6 +1,7 @@
 // Numbers, sizes, order and key encoding of attribute values.
 
 import { createHash } from "node:crypto";
+import { Decimal } from "decimal.js";
 import { describe, expect, test } from "vitest";
 import { compareBytes, SeededRng } from "../../../src/base/index.ts";
 import {
@@ -77,6 +78,15 @@ describe("numbers", () => {
     expect(parseNumberAsBigDecimal("1.50e1")).toBe("15");
     expect(() => parseNumberAsBigDecimal("3e77777777777")).toThrow("cannot be converted");
     expect(() => parseNumberAsBigDecimal("30e2147483646")).toThrow("underflow");
+  });
+
+  test("any spelling has the canonical form that decimal.js gives it", () => {
+    const rng = new SeededRng(chosenSeed());
+    const digits = () => Array.from({ length: rng.below(6) }, () => "0017"[rng.below(4)]).join("");
+    for (let round = 0; round < 1000; round++) {
+      const text = `${["", "+", "-"][rng.below(3)]}${digits()}.${digits()}0e${rng.below(41) - 20}`;
+      expect(parseNumber(text)).toBe(new Decimal(text).toFixed());
+    }
   });
 
   test("a sum is exact or refused", () => {

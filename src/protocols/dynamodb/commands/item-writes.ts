@@ -19,6 +19,9 @@ type Denial = ReturnType<PermissionChecker["read"]>;
 /** What is `postponed` has not been executed, and is to be proposed again. */
 export type WriteOutcome = readonly ActionResult[] | TableError | "postponed";
 
+/** A request of 16 MiB grows where its numbers are written out. */
+export const entryBytesMax: number = 48 * 1024 * 1024;
+
 /** A condition needs no permission to read, as at AWS. Getting attributes back does. */
 function denialOfAction(caller: PermissionChecker, action: Action): Denial {
   const { key, rangeEnd } = tableKeyRange(action.table);
@@ -53,8 +56,7 @@ function outcomeOf(failure: Failure): WriteOutcome {
 export const itemWrites: Operation<readonly ItemWrite[], readonly WriteOutcome[]> = {
   number: 3,
   name: "DynamoDB items",
-  // A request of 16 MiB grows where its numbers are written out.
-  sizeBytesMax: 48 * 1024 * 1024,
+  sizeBytesMax: entryBytesMax,
   request: { encode: encodeWrites, decode: decodeWrites },
   stoppedBy: (alarm) => alarm === "corrupt",
   authorize: denialOfWrites,

@@ -9,6 +9,7 @@ import {
 import { validationError } from "../errors.ts";
 import {
   asString,
+  AttributeReader,
   readAttributeValue,
   readStructure,
   type Structure,
@@ -46,8 +47,10 @@ function readKeys(map: Structure | undefined, member: string, syntax: RegExp): r
 }
 
 /** A value that is only compared may have one level more than an item. */
+const operandLevelsMax = nestingLevelsMax + 1;
+
 export function readOperandValue(json: unknown): AttributeValue {
-  return readAttributeValue(json, "current", nestingLevelsMax + 1);
+  return readAttributeValue(json, "current", operandLevelsMax);
 }
 
 export class Placeholders {
@@ -68,8 +71,9 @@ export class Placeholders {
       this.#names.set(key, name);
     }
     const values = readStructure(input, valuesMember);
+    const reader = new AttributeReader("current", substitutedBytesMax);
     for (const key of readKeys(values, valuesMember, /^:\w+$/)) {
-      this.#values.set(key, readOperandValue(values?.[key]));
+      this.#values.set(key, reader.value(values?.[key], operandLevelsMax));
     }
   }
 

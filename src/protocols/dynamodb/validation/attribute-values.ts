@@ -14,6 +14,7 @@ import {
   parseNumberAsBigDecimal,
   setAttribute,
   type SetType,
+  sizeOfValue,
   sortMembers,
   utf8Length,
   validationError,
@@ -53,19 +54,6 @@ function readBinary(json: unknown): string {
   return json;
 }
 
-/** Each takes a byte at least, so there is no need to look at more. */
-function readElements(json: unknown): readonly unknown[] {
-  const elements = asList(json);
-  if (elements.length > itemBytesMax) {
-    throw itemTooLarge();
-  }
-  return elements;
-}
-
-function readDecimal(json: unknown, layer: Layer): string {
-  return (layer === "older" ? parseNumberAsBigDecimal : parseNumber)(asString(json));
-}
-
 /** The current layer has sorted the members before the first one that is repeated. */
 function duplicatesError(
   type: SetType,
@@ -94,58 +82,9 @@ const emptySetTexts = {
   BS: "Binary sets should not be empty",
 } as const;
 
-function readSet(type: SetType, json: unknown, layer: Layer): readonly string[] {
-  const readMember = { SS: asString, NS: readDecimal, BS: readBinary }[type];
-  const members = readElements(json).map((member) => readMember(member, layer));
-  if (members.length === 0) {
-    throw invalidParameter(emptySetTexts[type]);
-  }
-  const seen = new Set<string>();
-  const repeatedAt = members.findIndex((member, at) => seen.add(member).size === at);
-  if (repeatedAt >= 0) {
-    throw duplicatesError(type, members, repeatedAt, layer);
-  }
-  return sortMembers(type, members);
-}
-
-function readContents(type: AttributeType, json: unknown, layer: Layer, levels: number): unknown {
-  switch (type) {
-    case "S":
-      return asString(json);
-    case "N":
-      return readDecimal(json, layer);
-    case "B":
-      return readBinary(json);
-    case "BOOL":
-      return asBoolean(json);
-    case "NULL":
-      if (!asBoolean(json)) {
-        throw invalidParameter("Null attribute value types must have the value of true");
-      }
-      return true;
-    case "L":
-      return readElements(json).map((element) => readAttributeValue(element, layer, levels - 1));
-    case "M":
-      return readAttributes(json, layer, levels - 1);
-    default:
-      return readSet(type, json, layer);
-  }
-}
-
-/** Throws a ValidationException without an envelope, or a SerializationException. */
-export function readAttributeValue(
-  json: unknown,
-  layer: Layer = "current",
-  levelsMax: number = nestingLevelsMax,
-): AttributeValue {
-  if (levelsMax < 1) {
-    throw validationError(tooDeepText);
-  }
-  const value: Structure = isAbsent(json) ? {} : asStructure(json);
+function typeIn(value: Structure): AttributeType {
   let type: AttributeType | undefined;
-  let memberCount = 0;
   for (const name in value) {
-    memberCount++;
     if (types.has(name) && value[name] !== null) {
       if (type !== undefined) {
         throw validationError(
@@ -158,31 +97,125 @@ export function readAttributeValue(
   if (type === undefined) {
     throw validationError(`Supplied AttributeValue is empty, ${exactlyOneText}`);
   }
-  const contents = readContents(type, value[type], layer, levelsMax);
-  const isCanonical = memberCount === 1 && contents === value[type];
-  return (isCanonical ? value : { [type]: contents }) as unknown as AttributeValue;
+  return type;
 }
 
-/** An item, a key, or the contents of a map. */
-export function readAttributes(
+/**
+ * Its calls throw a ValidationException without an envelope, or a SerializationException. It gives
+ * up once all that it has read is certainly larger than `bytesMax`, which bounds its work.
+ */
+export class AttributeReader {
+  readonly #layer: Layer;
+  #bytesLeft: number;
+
+  constructor(layer: Layer, bytesMax: number) {
+    this.#layer = layer;
+    this.#bytesLeft = bytesMax;
+  }
+
+  value(json: unknown, levelsMax: number): AttributeValue {
+    if (levelsMax < 1) {
+      throw validationError(tooDeepText);
+    }
+    const value: Structure = isAbsent(json) ? {} : asStructure(json);
+    const type = typeIn(value);
+    const contents = this.#contents(type, value[type], levelsMax);
+    const isCanonical = contents === value[type] && Object.keys(value).length === 1;
+    return (isCanonical ? value : { [type]: contents }) as unknown as AttributeValue;
+  }
+
+  attributes(json: unknown, levelsMax: number): Item {
+    const given = asStructure(json);
+    if (Object.hasOwn(given, "")) {
+      throw validationError("Empty attribute name");
+    }
+    let copy: Record<string, AttributeValue> | undefined;
+    for (const name in given) {
+      if (name.length > nameBytesMax / 3 && utf8Length(name) > nameBytesMax) {
+        throw invalidParameter("Attribute name is too large, must be less than 65536 bytes");
+      }
+      this.#spend(1);
+      const value = this.value(given[name], levelsMax);
+      if (value !== given[name]) {
+        copy ??= { ...(given as Item) };
+        setAttribute(copy, name, value);
+      }
+    }
+    return copy ?? (given as Item);
+  }
+
+  /** Never more than AWS counts for it. */
+  #spend(bytes: number): void {
+    this.#bytesLeft -= bytes;
+    if (this.#bytesLeft < 0) {
+      throw itemTooLarge();
+    }
+  }
+
+  #contents(type: AttributeType, json: unknown, levels: number): unknown {
+    switch (type) {
+      case "S":
+        return asString(json);
+      case "N":
+        return this.#number(json);
+      case "B":
+        return readBinary(json);
+      case "BOOL":
+        return asBoolean(json);
+      case "NULL":
+        if (!asBoolean(json)) {
+          throw invalidParameter("Null attribute value types must have the value of true");
+        }
+        return true;
+      case "L":
+        this.#spend(asList(json).length);
+        return asList(json).map((element) => this.value(element, levels - 1));
+      case "M":
+        return this.attributes(json, levels - 1);
+      default:
+        return this.#set(type, asList(json));
+    }
+  }
+
+  #number(json: unknown): string {
+    const number = (this.#layer === "older" ? parseNumberAsBigDecimal : parseNumber)(
+      asString(json),
+    );
+    if (number !== json) {
+      // As a member of a set it has been counted with one byte.
+      this.#spend(sizeOfValue({ N: number }) - 1);
+    }
+    return number;
+  }
+
+  #set(type: SetType, given: readonly unknown[]): readonly string[] {
+    if (given.length === 0) {
+      throw invalidParameter(emptySetTexts[type]);
+    }
+    // One member may be empty.
+    this.#spend(given.length - 1);
+    const members =
+      type === "NS"
+        ? given.map((member) => this.#number(member))
+        : given.map(type === "SS" ? asString : readBinary);
+    const seen = new Set<string>();
+    const repeatedAt = members.findIndex((member, at) => seen.add(member).size === at);
+    if (repeatedAt >= 0) {
+      throw duplicatesError(type, members, repeatedAt, this.#layer);
+    }
+    return sortMembers(type, members);
+  }
+}
+
+export function readAttributeValue(
   json: unknown,
   layer: Layer = "current",
   levelsMax: number = nestingLevelsMax,
-): Item {
-  const given = asStructure(json);
-  if (Object.hasOwn(given, "")) {
-    throw validationError("Empty attribute name");
-  }
-  let copy: Record<string, AttributeValue> | undefined;
-  for (const name in given) {
-    if (name.length > nameBytesMax / 3 && utf8Length(name) > nameBytesMax) {
-      throw invalidParameter("Attribute name is too large, must be less than 65536 bytes");
-    }
-    const value = readAttributeValue(given[name], layer, levelsMax);
-    if (value !== given[name]) {
-      copy ??= { ...(given as Item) };
-      setAttribute(copy, name, value);
-    }
-  }
-  return copy ?? (given as Item);
+): AttributeValue {
+  return new AttributeReader(layer, itemBytesMax).value(json, levelsMax);
+}
+
+/** An item or a key. */
+export function readAttributes(json: unknown, layer: Layer = "current"): Item {
+  return new AttributeReader(layer, itemBytesMax).attributes(json, nestingLevelsMax);
 }

@@ -138,6 +138,6 @@ function lengthOfJson(node: unknown): number {
 }
 
 /** About what it takes in an entry. */
-export function loggedBytesOf(write: ItemWrite): number {
+export function loggedBytesOf(write: ItemWrite | Action): number {
   return lengthOfJson(write);
 }

@@ -15,8 +15,7 @@ const Exact = Decimal.clone({ precision: exponentMax - exponentMin + 2 * signifi
 
 const canonicalSyntax = /^(?:0|-?(?:[1-9]\d*(?:\.\d*[1-9])?|0\.\d*[1-9]))$/;
 const numberSyntax = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE]([+-]?)0*(0|[1-9]\d{0,19}))?$/;
-const zeroSyntax = /^[+-]?[0.]*(?:[eE]|$)/;
-/** A double tells all decimals of so many characters apart, and holds sums of such integers. */
+/** A double holds the sum of two integers of so many characters. */
 const doubleLengthMax = 15;
 
 const notNumericText = "The parameter cannot be converted to a numeric value";
@@ -34,17 +33,26 @@ export function parseNumber(text: string): string {
   if (exponent === undefined || exponent !== BigInt.asIntN(64, exponent)) {
     throw validationError(`${notNumericText}: ${text}`);
   }
-  if (zeroSyntax.test(text)) {
-    checkExponent(Number(exponent));
-    return "0";
-  }
-  const number = new Exact(text);
-  // decimal.js makes infinity or zero of absurd exponents.
-  checkExponent(number.isFinite() && !number.isZero() ? number.e : Number(exponent));
-  if (number.precision() > significantDigitsMax) {
+  const mantissaEnd = text.search(/[eE]|$/);
+  const number = toScientific(text.slice(text.startsWith("+") ? 1 : 0, mantissaEnd));
+  const { isNegative, digits } = number;
+  const firstDigitExponent = Number(exponent) + (digits === "" ? 0 : number.exponent);
+  checkExponent(firstDigitExponent);
+  if (digits.length > significantDigitsMax) {
     throw validationError("Attempting to store more than 38 significant digits in a Number");
   }
-  return number.toFixed();
+  return digits === "" ? "0" : `${isNegative ? "-" : ""}${toPlain(digits, firstDigitExponent)}`;
+}
+
+/** Only the point moves. decimal.js takes many times as long, and a request may hold a million. */
+function toPlain(digits: string, exponent: number): string {
+  const point = exponent + 1;
+  if (point <= 0) {
+    return `0.${"0".repeat(-point)}${digits}`;
+  }
+  return point < digits.length
+    ? `${digits.slice(0, point)}.${digits.slice(point)}`
+    : digits.padEnd(point, "0");
 }
 
 /** Whether Java's BigDecimal can read it: its exponent and its scale have 32 bits. */
@@ -115,25 +123,36 @@ export function subtractNumbers(a: string, b: string): string {
   return addNumbers(a, negateNumber(b));
 }
 
-/** Negative, zero or positive. */
-export function compareNumbers(a: string, b: string): number {
-  // Rounding keeps the order, so doubles that differ decide.
-  const difference = Number(a) - Number(b);
-  return difference !== 0 || a === b ? difference : new Exact(a).comparedTo(b);
+function pointOf(number: string): number {
+  const point = number.indexOf(".");
+  return point < 0 ? number.length : point;
 }
 
-/** A number that is not zero, as ±d.ddd × 10^exponent. */
+/** Negative, zero or positive. Texts with their points in one place sort as the numbers do. */
+export function compareNumbers(a: string, b: string): number {
+  const isNegative = a.startsWith("-");
+  if (isNegative !== b.startsWith("-")) {
+    return isNegative ? -1 : 1;
+  }
+  if (a === b) {
+    return 0;
+  }
+  const order = pointOf(a) - pointOf(b) || (a < b ? -1 : 1);
+  return isNegative ? -order : order;
+}
+
+/** A number as ±d.ddd × 10^exponent. */
 export interface ScientificNumber {
   readonly isNegative: boolean;
-  /** The first and the last one are not zero. */
+  /** The first and the last one are not zero, so zero has none. */
   readonly digits: string;
   readonly exponent: number;
 }
 
 export function toScientific(number: string): ScientificNumber {
   const isNegative = number.startsWith("-");
-  const point = number.indexOf(".");
-  const all = point < 0 ? number : number.slice(0, point) + number.slice(point + 1);
+  const point = pointOf(number);
+  const all = number.slice(0, point) + number.slice(point + 1);
   let first = isNegative ? 1 : 0;
   while (all[first] === "0") {
     first++;
@@ -142,6 +161,5 @@ export function toScientific(number: string): ScientificNumber {
   while (all[end - 1] === "0") {
     end--;
   }
-  const exponent = (point < 0 ? number.length : point) - first - 1;
-  return { isNegative, digits: all.slice(first, end), exponent };
+  return { isNegative, digits: all.slice(first, end), exponent: point - first - 1 };
 }

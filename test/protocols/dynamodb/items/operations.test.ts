@@ -125,6 +125,12 @@ describe("one item", () => {
     expect(await get(keyOf("refused"))).toBeUndefined();
   });
 
+  test("is read no further than it can be stored", async () => {
+    const members = { SS: Array.from({ length: 140_000 }, (_, at) => `${at + 1e6}`) };
+    const Item = { ...keyOf("refused"), a: members, b: members, c: members, d: { N: "x" } };
+    expect((await member().refusal("PutItem", { TableName, Item })).message).toContain("Item size");
+  });
+
   test("loses none of many updates at once, though they are too much work for one entry", async () => {
     const Key = keyOf("contended");
     await put({ ...Key, pad: { S: "p".repeat(400_000) } });

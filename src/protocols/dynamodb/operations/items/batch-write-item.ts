@@ -15,7 +15,7 @@ import {
 } from "../../validation/index.ts";
 import { readRequestItems, tooManyItems } from "./batch-members.ts";
 import { readWantsMetrics } from "./collection-metrics.ts";
-import { writeMany } from "./write-many.ts";
+import { readActions, writeMany } from "./write-many.ts";
 
 /** @limit dynamodb: Puts and deletions in a BatchWriteItem. It is refused. */
 const requestsMax = 25;
@@ -59,7 +59,7 @@ function actionOf({ tableName, item, key }: WriteRequest): Action {
     : { kind: "put", table, item: storableItem(readAttributes(item)) };
 }
 
-export const batchWriteItem: Handler = (input, context) => {
+export const batchWriteItem: Handler = async (input, context) => {
   const violations = new Violations();
   const requests = readRequestItems(input, violations, context.region).flatMap(
     ([tableName, json]) => readWriteRequests(tableName, json, violations),
@@ -72,6 +72,6 @@ export const batchWriteItem: Handler = (input, context) => {
   }
   const tableNames = requests.map(({ tableName }) => tableName);
   requireSingleAccount(tableNames);
-  const actions = requests.map(actionOf);
+  const actions = await readActions(context.clock, requests, actionOf);
   return writeMany(context, { kind: "batch", actions, measuresCollections }, tableNames, detail);
 };

@@ -25,7 +25,7 @@ import {
 } from "../../validation/index.ts";
 import { readWantsMetrics } from "./collection-metrics.ts";
 import { actionPathOf, readActionTableName, readTransactItems } from "./transact-members.ts";
-import { writeMany } from "./write-many.ts";
+import { readActions, writeMany } from "./write-many.ts";
 import { checkUpdateSize, readReturnsItemOnFailure } from "./write-members.ts";
 
 const actionNames = ["ConditionCheck", "Put", "Delete", "Update"] as const;
@@ -113,17 +113,7 @@ function readAction(given: GivenAction, layer: Layer): { action: Action; sizeByt
   return { action, sizeBytes: sizeOfItem(key) + substitutedBytes };
 }
 
-function readActions(elements: readonly (readonly GivenAction[])[], layer: Layer): Action[] {
-  let totalBytes = 0;
-  return elements.map((element) => {
-    const { action, sizeBytes } = readAction(onlyActionOf(element), layer);
-    totalBytes += sizeBytes;
-    checkTransactionSize(totalBytes);
-    return action;
-  });
-}
-
-export const transactWriteItems: Handler = (input, context) => {
+export const transactWriteItems: Handler = async (input, context) => {
   const text = readClientRequestToken(input);
   const violations = new Violations();
   const elements = readTransactItems(input).map((element, at) =>
@@ -132,7 +122,14 @@ export const transactWriteItems: Handler = (input, context) => {
   const detail = readCapacityDetail(input, violations);
   const measuresCollections = readWantsMetrics(input, violations) || undefined;
   violations.throwIfAny();
-  const given = readInLayer(input, [], (layer) => readActions(elements, layer));
+  let totalBytes = 0;
+  const given = await readActions(context.clock, elements, (element) => {
+    const only = onlyActionOf(element);
+    const { action, sizeBytes } = readInLayer(input, [], (layer) => readAction(only, layer));
+    totalBytes += sizeBytes;
+    checkTransactionSize(totalBytes);
+    return action;
+  });
   const tableNames = given.map(({ table }) => table);
   requireSingleAccount(tableNames);
   const actions = given.map((action) => ({ ...action, table: resolveTableName(action.table) }));
