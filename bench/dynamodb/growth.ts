@@ -70,11 +70,11 @@ function printLine(row: string, cells: readonly string[]): void {
 
 /** From the times of each call on the small table and on the large one. */
 function printRow(row: string, [smallMs = [], largeMs = []]: readonly number[][]): void {
-  const [small, large] = [median(smallMs), median(largeMs)];
+  const [before, after] = [median(smallMs), median(largeMs)];
   const longest = largeMs.reduce((most, each) => Math.max(most, each));
   printLine(
     row,
-    [small, large, large / small, longest].map((value) => value.toFixed(2)),
+    [before, after, after / before, longest].map((value) => value.toFixed(2)),
   );
 }
 
@@ -87,7 +87,9 @@ async function timeInto<T>(timesMs: number[], call: () => Promise<T>): Promise<T
 
 const { items, calls } = readArguments(readOptions);
 await using running = new AsyncDisposableStack();
-const targets = [await startTarget(running, smallItemCount), await startTarget(running, items)];
+// First, since the other's shard iterator could expire while it is filled.
+const large = await startTarget(running, items);
+const targets = [await startTarget(running, smallItemCount), large];
 
 printLine("medians", ["small, ms", "large, ms", "ratio", "worst, ms"]);
 for (const [row, call] of Object.entries(repeatedCalls)) {
@@ -107,7 +109,7 @@ for (const [at, target] of targets.entries()) {
   await callOnce(target, async (row, call) => {
     const timesMs = singleTimesMs.getOrInsert(row, [[], []]);
     const result = await timeInto(timesMs[at] as number[], call);
-    if (target === targets.at(-1)) {
+    if (target === large) {
       printRow(row, timesMs);
     }
     return result;
