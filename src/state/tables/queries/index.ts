@@ -5,7 +5,6 @@
 // on a pinned revision with pauses between them. A step first reads and then keeps what it has
 // read, so one that misses a record repeats only itself.
 
-export * from "./hash-order.ts";
 export type * from "./page.ts";
 export * from "./page-reader.ts";
 export * from "./ranges.ts";

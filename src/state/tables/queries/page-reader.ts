@@ -7,9 +7,9 @@ import { evaluateCondition, project, sizeOfCondition } from "../expressions/inde
 import { billedBytesOf, itemKeyOf, readItemAt } from "../items/index.ts";
 import { pickAttributes, StoredItem } from "../values/index.ts";
 import { PageMeter } from "./page-cost.ts";
-import type { Page, QueryRequest, ScanRequest } from "./page.ts";
-import { type PagePlan, planQuery, planScan } from "./ranges.ts";
-import { positionNamesOf, type Source } from "./sources.ts";
+import type { Page } from "./page.ts";
+import type { PagePlan } from "./ranges.ts";
+import { positionNamesOf } from "./sources.ts";
 
 /** @limit dynamodb: Size of the items that a Query or Scan reads. The page ends with that item. */
 export const pageBytesMax: number = 1024 * 1024;
@@ -166,14 +166,4 @@ export function takeSteps<T>(
     next = steps.next();
   }
   return next.done === true ? next.value : undefined;
-}
-
-/** A page without pauses. Throws TableError. */
-export function query(data: DataReader, source: Source, request: QueryRequest): Page {
-  return takeSteps(data, pageSteps(planQuery(source, request))) as Page;
-}
-
-/** A page without pauses. Throws TableError. */
-export function scan(data: DataReader, source: Source, request: ScanRequest): Page {
-  return takeSteps(data, pageSteps(planScan(source, request))) as Page;
 }

@@ -2,22 +2,26 @@
 
 import { describe, expect, it } from "vitest";
 import { SeededRng } from "../../../../src/base/index.ts";
+import type { DataReader } from "../../../../src/state/mvcc/contract.ts";
 import {
   type AttributeValue,
   compareValues,
   type Condition,
   evaluateCondition,
   findSource,
-  inHashSetOrder,
   type Item,
   type KeyCondition,
   type Page,
   pageSteps,
   planQuery,
-  query,
-  scan,
+  planScan,
+  type QueryRequest,
+  type ScanRequest,
   type SecondaryIndex,
+  type Source,
+  takeSteps,
 } from "../../../../src/state/tables/index.ts";
+import { inHashSetOrder } from "../../../../src/state/tables/queries/hash-order.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { itemsOf, StoredTable } from "./stored-table.ts";
 
@@ -29,6 +33,14 @@ const keyValues: Record<"S" | "N" | "B", readonly AttributeValue[]> = {
 };
 
 const inPartition: KeyCondition = { attribute: "pk", operator: "=", value: { S: "p" } };
+
+function query(data: DataReader, source: Source, request: QueryRequest): Page {
+  return takeSteps(data, pageSteps(planQuery(source, request))) as Page;
+}
+
+function scan(data: DataReader, source: Source, request: ScanRequest): Page {
+  return takeSteps(data, pageSteps(planScan(source, request))) as Page;
+}
 
 function indexOf(parts: Partial<SecondaryIndex>): SecondaryIndex {
   return {

@@ -4,8 +4,6 @@ import type { Handlers } from "../../context.ts";
 import { queryItems, scanItems } from "./query-and-scan.ts";
 import { searchVectors } from "./search-vectors.ts";
 
-export { answerInSteps, pageCapacity } from "./pages.ts";
-
 export const queryOperations: Handlers = {
   Query: queryItems,
   Scan: scanItems,
