@@ -36,6 +36,7 @@ export function regressions(): Regression[] {
         scripts: false,
         allCommands: false,
         cache: false,
+        dynamodb: false,
         leaseReads: false,
         isNewCluster: false,
       };

@@ -1,13 +1,14 @@
 // npm run sim -- [--seed N | --seeds A..B | --runs N] [--faults a,b,...] [--secs S] [--trace]
 //                [--jobs N] [--twice N] [--shrink] [--until-failure] [--no-corpus]
-//                [--auth] [--redis] [--cache] [--lease-reads] [--least-speed H]
+//                [--auth] [--redis] [--cache] [--dynamodb] [--lease-reads] [--least-speed H]
 //
 // Plays runs of simulated clusters and fails when a promise was broken, or when the batch was too
 // small to prove anything, or slower than so many simulated hours a CPU-minute. Without a seed it
 // plays fresh ones, one or as many as --runs says, and prints which. With --auth all runs have
-// users, with --redis Redis clients, with --cache those of a cache, and with --lease-reads leaders
-// that read by a lease, not only those whose seed says so. With --twice so many, from the first on,
-// are played again in other processes, and must go the same way.
+// users, with --redis Redis clients, with --cache those of a cache, with --dynamodb those of
+// tables, and with --lease-reads leaders that read by a lease, not only those whose seed says so.
+// With --twice so many, from the first on, are played again in other processes, and must go the
+// same way.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
@@ -45,6 +46,7 @@ const { values } = readArguments(() =>
       auth: { type: "boolean", default: false },
       redis: { type: "boolean", default: false },
       cache: { type: "boolean", default: false },
+      dynamodb: { type: "boolean", default: false },
       "lease-reads": { type: "boolean", default: false },
       "least-speed": { type: "string", default: "0" },
     },
@@ -103,6 +105,7 @@ const wantedParts = {
   ...(values.auth && { auth: true }),
   ...(values.redis && { redis: true, cache: false }),
   ...(values.cache && { redis: true, cache: true }),
+  ...(values.dynamodb && { dynamodb: true }),
   ...(values["lease-reads"] && { leaseReads: true }),
 };
 

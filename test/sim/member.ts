@@ -238,20 +238,20 @@ export class SimMember {
   }
 
   /**
-   * Wall clocks begin anew with each process, but where Redis clients depend on them. There only
+   * Wall clocks begin anew with each process, but where keys or items expire. There only
    * one member's may be wrong, and ahead: if all were down, the others must know better.
    */
   #clockFaultNow(): ClockFault {
     const { scheduler, options } = this.#around;
     const { rate, wallOffsetMs } = this.clockFault;
-    return options.redis
+    return options.redis || options.dynamodb
       ? { rate, wallOffsetMs: scheduler.nowMs + this.#wallErrorOf(wallOffsetMs) }
       : this.clockFault;
   }
 
   #wallErrorOf(wallOffsetMs: number): number {
-    const { redis, members, faults } = this.#around.options;
-    if (!redis) {
+    const { redis, dynamodb, members, faults } = this.#around.options;
+    if (!redis && !dynamodb) {
       return wallOffsetMs;
     }
     const mayBeWrong = this.position === 0 && members > 1 && !faults.includes("membership");

@@ -100,6 +100,8 @@ export interface SimOptions {
   readonly allCommands: boolean;
   /** Whether Redis clients, if there are any, do nothing but use a cache and publish. */
   readonly cache: boolean;
+  /** Whether there are DynamoDB clients, too. */
+  readonly dynamodb: boolean;
   /** Whether leaders read by a lease, as soon as all members know how. */
   readonly leaseReads: boolean;
 }
@@ -189,6 +191,7 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     scripts: new SeededRng(seed, 23).below(2) === 0,
     allCommands: new SeededRng(seed, 24).below(3) === 0,
     cache,
+    dynamodb: new SeededRng(seed, 70).below(12) === 0,
     leaseReads,
   };
   const hasShortLog =

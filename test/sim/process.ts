@@ -11,6 +11,9 @@ export interface ClockFault {
   readonly wallOffsetMs: number;
 }
 
+/** The date at which a run begins. */
+export const wallClockStartMs = 1_700_000_000_000;
+
 /** An event inside a process costs some time, so that ticks do not all fall on one instant. */
 const turnMs = 0.01;
 
@@ -54,7 +57,7 @@ export class SimProcess {
   readonly clock: Clock = {
     monotonicMs: () => this.#monotonicMs(),
     wallMs: () =>
-      1_700_000_000_000 +
+      wallClockStartMs +
       this.#fault.wallOffsetMs +
       this.#wallJumpMs +
       (this.#scheduler.nowMs - this.#startedMs) * this.#fault.rate,

@@ -10,6 +10,7 @@ import { Callers, Identity, authUsers } from "./auth/auth-callers.ts";
 import { authStateOf } from "./auth/auth-state.ts";
 import { AuthAdmin } from "./auth/auth-admin.ts";
 import { Client } from "./workload/clients.ts";
+import { DynamoDbWorkload } from "./dynamodb/workload.ts";
 import { checkGarbage } from "./checks/garbage-check.ts";
 import { checkHistory } from "./checks/history-check.ts";
 import { History } from "./history.ts";
@@ -58,6 +59,7 @@ export class Simulation {
   readonly #callers: Callers | undefined;
   readonly #admin: AuthAdmin | undefined;
   readonly #redis: RedisWorkload | undefined;
+  readonly #dynamodb: DynamoDbWorkload | undefined;
   readonly #upgrade: Upgrade;
   #healed: SimMember[] = [];
 
@@ -99,6 +101,7 @@ export class Simulation {
       this.#admin = new AuthAdmin(world, new SeededRng(seed, 10), callers, root, meddler);
     }
     this.#redis = options.redis ? new RedisWorkload(world) : undefined;
+    this.#dynamodb = options.dynamodb ? new DynamoDbWorkload(world) : undefined;
     this.#upgrade = new Upgrade(world, new SeededRng(seed, 16));
     this.#nemesis.onStale = (leader) => poker.poke(leader);
     if (options.readsDuringInstall) {
@@ -131,6 +134,7 @@ export class Simulation {
     }
     this.#admin?.begin();
     this.#redis?.begin();
+    this.#dynamodb?.begin();
     this.#upgrade.begin();
     if (this.#options.auth) {
       new Intruder(world, new SeededRng(this.#options.seed, 12)).begin();
@@ -257,6 +261,7 @@ export class Simulation {
     }
     this.#admin?.end();
     this.#redis?.end();
+    this.#dynamodb?.end();
     this.#upgrade.end();
     for (const watcher of this.#watchers) {
       watcher.settle();
@@ -271,6 +276,7 @@ export class Simulation {
         demand(probe.isDone(), `a healed quorum did not answer ${probe.name} in 30 seconds`);
       }
     });
+    await this.#dynamodb?.settle(this.#healed);
     await this.#redis?.settle(this.#healed);
     await this.#compareStates();
   }

@@ -9,6 +9,7 @@ import type { Mutant } from "./mutant.ts";
 import { raftMutants } from "./raft.ts";
 import { readLeaseMutants } from "./read-lease.ts";
 import { stateMutants } from "./state.ts";
+import { tableMutants } from "./tables.ts";
 
 export const mutants: readonly Mutant[] = [
   ...raftMutants,
@@ -18,4 +19,5 @@ export const mutants: readonly Mutant[] = [
   ...doorMutants,
   ...diskMutants,
   ...dataMutants,
+  ...tableMutants,
 ];

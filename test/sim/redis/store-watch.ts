@@ -42,13 +42,13 @@ export class StoreWatch {
   }
 
   /** Compares the stores of all members from time to time. */
-  begin(): void {
+  begin(everyHeartbeats = 10): void {
     const { scheduler, options, members } = this.#world;
-    scheduler.after(10 * options.heartbeatIntervalMs, () => {
+    scheduler.after(everyHeartbeats * options.heartbeatIntervalMs, () => {
       for (const member of members) {
         this.#compare(member);
       }
-      this.begin();
+      this.begin(everyHeartbeats);
     });
   }
 
