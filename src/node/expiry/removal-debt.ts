@@ -13,6 +13,8 @@ import type { ValueStore } from "../../state/mvcc/contract.ts";
 const recordBytes = 8 * 1024;
 /** More is removed than added, so that a backlog ends. */
 const addedWeight = 1.25;
+/** What an entry with steps of the tables' jobs pays at least. */
+const tableStepRecordsMin = 200;
 /** Writes pause beyond this. */
 export const debtRecordsMax = 8_000;
 /** Then the debt is dropped: there may be no leader, or what is removed is on a slow disk. */
@@ -21,6 +23,14 @@ const pauseMsMax = 1_000;
 export interface RemovalDebtHooks {
   pauseWrites(until: Promise<void>): void;
   onPaused(elapsedMs: number): void;
+}
+
+/**
+ * An item that expires may leave more in its stream and history than it took. A step of the tables
+ * pays all the same, or writes would stand still until the last item has expired.
+ */
+function changeByMaintenance(added: number, tableSteps: number): number {
+  return tableSteps > 0 ? Math.min(added, -tableStepRecordsMin) : added;
 }
 
 export class RemovalDebt {
@@ -45,7 +55,10 @@ export class RemovalDebt {
     const isMaintenance = result.kind === "dataMaintenance";
     const wasDue = this.isRemovalDue;
     this.isRemovalDue = isMaintenance ? result.isRemovalDue : wasDue;
-    const records = this.records + (isMaintenance ? added : added * addedWeight);
+    const change = isMaintenance
+      ? changeByMaintenance(added, result.tableSteps)
+      : added * addedWeight;
+    const records = this.records + change;
     this.records = wasDue && this.isRemovalDue ? Math.max(0, records) : 0;
     if (this.records <= debtRecordsMax) {
       this.#endPause?.();

@@ -25,8 +25,8 @@ class Member {
     return this.#apply(records, { kind: "operation" });
   }
 
-  remove(records: number, isRemovalDue = true): this {
-    return this.#apply(-records, { kind: "dataMaintenance", isRemovalDue });
+  remove(records: number, isRemovalDue = true, tableSteps = 0): this {
+    return this.#apply(-records, { kind: "dataMaintenance", isRemovalDue, tableSteps });
   }
 
   #apply(records: number, result: Partial<DataStoreResult>): this {
@@ -48,6 +48,15 @@ it("pauses until more was removed than added, or all that was due", () => {
   expect(member.remove(many).isPaused).toBe(true);
   expect(member.remove(many / 4).isPaused).toBe(false);
   expect(member.add(many).remove(1, false).isPaused).toBe(false);
+});
+
+it("is paid by expiring items even where their streams take more than they did", () => {
+  const member = new Member().remove(1).add(debtRecordsMax);
+  expect(member.isPaused).toBe(true);
+  for (let step = 0; step < 10; step++) {
+    member.remove(-256, true, 1);
+  }
+  expect(member.isPaused).toBe(false);
 });
 
 it("counts large values by their size", () => {
