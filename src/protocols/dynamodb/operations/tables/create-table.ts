@@ -99,7 +99,11 @@ export function readDefinition(input: Structure, name: string): TableDefinition 
   const isProtected = readBoolean(input, "DeletionProtectionEnabled") ?? false;
   violations.throwIfAny();
 
-  refuseMembers(input, ["ResourcePolicy", "GlobalTableSourceArn"]);
+  refuseMembers(input, [
+    "ResourcePolicy",
+    "GlobalTableSourceArn",
+    "GlobalTableSettingsReplicationMode",
+  ]);
   checkTags(tags);
   const tableClass = tableClassOf(input);
   checkCapacity(capacity, isProvisioned);

@@ -109,7 +109,12 @@ function readChange(input: Structure): TableChange {
   const isProtected = readBoolean(input, "DeletionProtectionEnabled");
   violations.throwIfAny();
 
-  refuseMembers(input, ["ReplicaUpdates", "MultiRegionConsistency", "GlobalTableWitnessUpdates"]);
+  refuseMembers(input, [
+    "ReplicaUpdates",
+    "MultiRegionConsistency",
+    "GlobalTableWitnessUpdates",
+    "GlobalTableSettingsReplicationMode",
+  ]);
   const tableClass = tableClassOf(input);
   checkIndexUpdates(indexes);
   const types = attributeTypesOf(attributes ?? []);
