@@ -18,7 +18,10 @@ import { ExpressionError, refuse } from "./expression-error.ts";
 import {
   actionValueProblem,
   attributeTypeProblem,
+  inCountText,
+  operandCountText,
   operandProblem,
+  pathRequiredText,
   termProblem,
 } from "./operand-rules.ts";
 import type { Placeholders } from "./placeholders.ts";
@@ -54,21 +57,16 @@ function checkOperandCount({ kind, name, operands }: Application): void {
     kind === "function" &&
     count !== (conditionFunctions.get(name) ?? updateFunctions.get(name))
   ) {
-    refuse(
-      "Incorrect number of operands for operator or function; " +
-        `operator or function: ${name}, number of operands: ${count}`,
-    );
+    refuse(operandCountText(name, count));
   }
   if (name === "IN" && count - 1 > inOperandsMax) {
-    refuse(`The IN operator is provided with too many operands; number of operands: ${count - 1}`);
+    refuse(inCountText(count - 1));
   }
 }
 
 function pathOf(operand: Operand | Term, functionName: string): Path {
   if (operand.kind !== "path") {
-    throw new ExpressionError(
-      `Operator or function requires a document path; operator or function: ${functionName}`,
-    );
+    throw new ExpressionError(pathRequiredText(functionName));
   }
   return operand.path;
 }

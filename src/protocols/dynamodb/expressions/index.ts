@@ -4,6 +4,8 @@
 // own placeholders (binding.ts). Errors are ValidationExceptions in AWS's words, without the
 // envelope that some operations add. Read next: requests.ts.
 
+export { inOperandsMax } from "./binding.ts";
 export { checkConditionalOperator } from "./legacy-conditions.ts";
-export { attributeTypeProblem, operandProblem, termProblem } from "./operand-rules.ts";
+export * from "./operand-rules.ts";
+export { operatorsMax } from "./parser.ts";
 export * from "./requests.ts";

@@ -20,6 +20,25 @@ import {
 const orderedTypes: readonly AttributeType[] = ["S", "N", "B"];
 const sizedTypes: readonly AttributeType[] = ["S", "B", "SS", "NS", "BS", "L", "M"];
 
+export function operatorCountText(count: number): string {
+  return `The expression contains too many operators; operator count: ${count}`;
+}
+
+export function operandCountText(name: string, count: number): string {
+  return (
+    "Incorrect number of operands for operator or function; " +
+    `operator or function: ${name}, number of operands: ${count}`
+  );
+}
+
+export function inCountText(count: number): string {
+  return `The IN operator is provided with too many operands; number of operands: ${count}`;
+}
+
+export function pathRequiredText(name: string): string {
+  return `Operator or function requires a document path; operator or function: ${name}`;
+}
+
 function wrongType(name: string, type: string): string {
   return (
     "Incorrect operand type for operator or function; " +

@@ -1,6 +1,7 @@
 // The grammars of conditions, updates and projections, by recursive descent of bounded depth.
 
 import { ExpressionError, refuse } from "./expression-error.ts";
+import { operatorCountText } from "./operand-rules.ts";
 import type { ActionSyntax, Application, PathSyntax, Syntax, ValueSyntax } from "./syntax.ts";
 import {
   comparators,
@@ -85,7 +86,7 @@ class Parser {
     }
     const count = countOperators(this.#tokens, this.#operators);
     if (count > operatorsMax) {
-      refuse(`The expression contains too many operators; operator count: ${count}`);
+      refuse(operatorCountText(count));
     }
   }
 

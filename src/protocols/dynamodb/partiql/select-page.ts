@@ -13,6 +13,7 @@ import {
   planQuery,
   planRead,
   planScan,
+  sizeOfCondition,
   type Source,
   type TableSchema,
   unprojected,
@@ -107,6 +108,10 @@ export function* selectSteps(request: SelectRequest, table: TableSchema): ReadSt
   const cost = { tableUnits: 0, indexUnits: 0 };
   const left = { limit: request.limit ?? Infinity, bytesMax: pageBytesMax };
   let lastEvaluatedKey: Item | undefined;
+  // A filter costs its size in each read, however little that finds.
+  const filterBytes = request.select.where ? sizeOfCondition(request.select.where) : 0;
+  const pageEnd = cursor.read + Math.ceil(pageBytesMax / filterBytes);
+  const ends = [reads.length, firstRefused, pageEnd];
   let isOver = false;
   while (!isOver) {
     const read = reads[cursor.read] as Read;
@@ -124,7 +129,7 @@ export function* selectSteps(request: SelectRequest, table: TableSchema): ReadSt
       lastEvaluatedKey === undefined || endsRead(source, read, lastEvaluatedKey)
         ? { read: cursor.read + 1, after: undefined }
         : { read: cursor.read, after: lastEvaluatedKey };
-    isOver = lastEvaluatedKey !== undefined || [reads.length, firstRefused].includes(cursor.read);
+    isOver = lastEvaluatedKey !== undefined || ends.includes(cursor.read);
     // A read costs a unit even if it finds nothing, but one that an earlier page has paid is free.
     if (isOver || !wasResumed || page.scannedCount > 0) {
       cost.tableUnits += page.tableUnits;

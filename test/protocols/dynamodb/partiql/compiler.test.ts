@@ -108,7 +108,9 @@ describe("refusals", () => {
     },
   );
 
-  it("counts no depth for a long chain of AND or OR", () => {
-    expect(refusalOf(`SELECT * FROM shop WHERE a=1${" OR a=1".repeat(1_000)}`)).toBe("accepted");
+  it("counts operators, and no depth, in a chain of AND or OR", () => {
+    const chain = `SELECT * FROM shop WHERE NOT a=1${" OR a=1".repeat(149)}`;
+    expect(refusalOf(chain)).toBe("accepted");
+    expect(refusalOf(`${chain} AND b=1`)).toContain("too many operators; operator count: 302");
   });
 });

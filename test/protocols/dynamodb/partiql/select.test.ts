@@ -148,9 +148,7 @@ it("refuses more than 50 keys, however they are multiplied", async () => {
   const list = (count: number) => `[${[...Array(count).keys()].join()}]`;
   await expect(walk(`shop = 'a' AND day IN ${list(50)}`)).resolves.toEqual(["0,2,10 for 50"]);
   await expect(walk(`shop IN ['a', 'b'] AND day IN ${list(26)}`)).rejects.toThrow("Too many");
-  await expect(walk(`shop = 'a'${" AND (day<1 OR day>2)".repeat(350)}`)).rejects.toThrow(
-    "Too many",
-  );
+  await expect(walk(`shop = 'a'${" AND (day<1 OR day>2)".repeat(70)}`)).rejects.toThrow("Too many");
 });
 
 it("ends a page at 1 MiB over all of its reads", async () => {
@@ -163,6 +161,13 @@ it("ends a page at 1 MiB over all of its reads", async () => {
   const pages = await pagesOf(member(), `SELECT id FROM large WHERE id IN [${ids.join()}]`);
   expect(pages.map(({ Items }) => Items.length)).toEqual([10, 2]);
   expect(pages.flatMap(({ Items }) => Items)).toEqual(ids.map((id) => itemOf({ id })));
+});
+
+it("ends a page early where each of its reads has a large filter", async () => {
+  const statement =
+    "SELECT shop FROM sales WHERE shop IN ['a', 'b', 'c'] AND day = 0 AND sold <> ?";
+  const pages = await pagesOf(member(), statement, { Parameters: [{ S: "x".repeat(600_000) }] });
+  expect(pages.map(({ Items }) => Items.length)).toEqual([2, 1]);
 });
 
 describe("a NextToken", () => {

@@ -23,7 +23,12 @@ import { bindWrite, type BoundWrite, returnedItem } from "../../partiql/actions.
 import { compileStatement, type Select, type Write } from "../../partiql/compiler/statements.ts";
 import { planItemRead, selectedJson } from "../../partiql/selections.ts";
 import { Violations } from "../../validation/index.ts";
-import { type GivenStatement, readParameters, readStatements } from "./statement-members.ts";
+import {
+  compileEach,
+  type GivenStatement,
+  readParameters,
+  readStatements,
+} from "./statement-members.ts";
 import { executeBound, readWrittenTables, refuseExists } from "./writes.ts";
 
 /** @limit dynamodb: Statements in a BatchExecuteStatement. It is refused. */
@@ -51,18 +56,20 @@ function isRefusal(error: unknown): error is Refusal {
   );
 }
 
+function orRefusal<T>(step: () => T): T | Refusal {
+  try {
+    return step();
+  } catch (error) {
+    if (isRefusal(error)) {
+      return error;
+    }
+    throw error;
+  }
+}
+
 /** Takes each statement that has not been refused one step further. */
 function advance<From, To>(outcomes: Outcomes<From>, step: (from: From) => To): Outcomes<To> {
-  return outcomes.map((outcome) => {
-    try {
-      return isRefusal(outcome) ? outcome : step(outcome);
-    } catch (error) {
-      if (isRefusal(error)) {
-        return error;
-      }
-      throw error;
-    }
-  });
+  return outcomes.map((outcome) => (isRefusal(outcome) ? outcome : orRefusal(() => step(outcome))));
 }
 
 function accepted<T>(outcomes: Outcomes<T>): T[] {
@@ -167,16 +174,18 @@ async function writeAll(
   return replyOf(outcomes, detail);
 }
 
-export const batchExecuteStatement: Handler = (input, context) => {
+export const batchExecuteStatement: Handler = async (input, context) => {
   const violations = new Violations();
   const statements = readStatements(input, "Statements", statementsMax, violations);
   const detail = readCapacityDetail(input, violations);
   violations.throwIfAny();
-  const compiled = advance(statements, (given) => {
-    const statement = compileStatement(given.text, readParameters(given));
-    refuseExists(statement);
-    return { given, statement };
-  });
+  const compiled = await compileEach(context.clock, statements, (given) =>
+    orRefusal(() => {
+      const statement = compileStatement(given.text, readParameters(given));
+      refuseExists(statement);
+      return { given, statement };
+    }),
+  );
   const areReads = accepted(compiled).map(({ statement }) => statement.kind === "select");
   if (!areReads.includes(false)) {
     return readAll(context, compiled as Outcomes<Compiled<Select>>, detail);

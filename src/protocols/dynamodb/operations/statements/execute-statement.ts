@@ -14,8 +14,13 @@ import { answerInSteps, pageCapacity } from "../queries/pages.ts";
 import { readParameters, readStatement } from "./statement-members.ts";
 import { executeBound, readWrittenTables, refuseExists } from "./writes.ts";
 
-/** A SELECT of a few keys is read at once, although each key takes a step. */
-const shortStepsMax = 8;
+/**
+ * How many steps of a page are taken without a pause. Each key takes one, and a SELECT of a few
+ * should not wait; but with the filter of a long statement a single step is long.
+ */
+function shortStepsOf(text: string): number {
+  return text.length <= 512 ? 8 : 1;
+}
 
 function* replySteps(
   request: SelectRequest,
@@ -60,7 +65,7 @@ export const executeStatement: Handler = (input, context) => {
   const statement = compileStatement(given.text, readParameters(given));
   if (statement.kind === "select") {
     const request = { select: statement, isConsistent: given.isConsistent, limit, nextToken };
-    return answerInSteps(context, statement.table, shortStepsMax, (table) =>
+    return answerInSteps(context, statement.table, shortStepsOf(given.text), (table) =>
       replySteps(request, detail, table),
     );
   }

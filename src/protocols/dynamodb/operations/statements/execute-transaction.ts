@@ -29,7 +29,12 @@ import { isValidationException, Violations } from "../../validation/index.ts";
 import { actionsMax } from "../items/transact-members.ts";
 import { readClientRequestToken } from "../items/transact-write-items.ts";
 import { writeMany } from "../items/write-many.ts";
-import { type GivenStatement, readParameters, readStatements } from "./statement-members.ts";
+import {
+  compileEach,
+  type GivenStatement,
+  readParameters,
+  readStatements,
+} from "./statement-members.ts";
 import { readWrittenTables } from "./writes.ts";
 
 interface Request {
@@ -39,19 +44,14 @@ interface Request {
 }
 
 /** A statement that `step` finds invalid refuses the request, which then tells its index. */
-function eachStatement<From, To>(
-  statements: readonly From[],
-  step: (statement: From, at: number) => To,
-): To[] {
-  return statements.map((statement, at) => {
-    try {
-      return step(statement, at);
-    } catch (error) {
-      throw isValidationException(error)
-        ? validationError(`Validation failed in TransactStatements[${at}]: ${error.message}`)
-        : error;
-    }
-  });
+function inStatement<T>(at: number, step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    throw isValidationException(error)
+      ? validationError(`Validation failed in TransactStatements[${at}]: ${error.message}`)
+      : error;
+  }
 }
 
 function checkForTransaction(statement: Statement): Statement {
@@ -71,9 +71,11 @@ function readAll(
 ): Reply | Promise<Reply> {
   const tableNames = selects.map(({ table }) => table);
   return executor.read(caller, tableNames, (data) => {
-    const gets = eachStatement(selects, (select) => ({
+    const gets = selects.map((select, at) => ({
       table: select.table,
-      ...planItemRead(select, usableTable(data, select.table), "ExecuteTransaction"),
+      ...inStatement(at, () =>
+        planItemRead(select, usableTable(data, select.table), "ExecuteTransaction"),
+      ),
     }));
     const found = readTransaction(data, gets);
     const results = gets.map(({ columns }, at) => {
@@ -109,9 +111,8 @@ async function writeAll(
 ): Promise<Reply> {
   const tableNamed = await readWrittenTables(context, writes);
   const onFailure = given.map(({ returnsItemOnFailure }) => returnsItemOnFailure);
-  const actions = eachStatement(
-    writes,
-    (write, at) => bindWrite(write, tableNamed(write.table), onFailure[at] === true).action,
+  const actions = writes.map((write, at) =>
+    inStatement(at, () => bindWrite(write, tableNamed(write.table), onFailure[at] === true).action),
   );
   // Of the compiled statements, in which spacing, case and the spelling of numbers are gone.
   const token =
@@ -125,16 +126,20 @@ async function writeAll(
   }
 }
 
-export const executeTransaction: Handler = (input, context) => {
+export const executeTransaction: Handler = async (input, context) => {
   const token = readClientRequestToken(input);
   const violations = new Violations();
   const given = readStatements(input, "TransactStatements", actionsMax, violations);
   const detail = readCapacityDetail(input, violations);
   violations.throwIfAny();
-  const parameters = given.map(readParameters);
-  const statements = eachStatement(given, ({ text }, at) =>
-    checkForTransaction(compileStatement(text, parameters[at] ?? [])),
-  );
+  let sizeBytes = 0;
+  const statements = await compileEach(context.clock, given, (each, at) => {
+    const parameters = readParameters(each);
+    // The text of all statements together is small beside the limit.
+    sizeBytes += sumOf(parameters, sizeOfValue);
+    checkTransactionSize(sizeBytes);
+    return inStatement(at, () => checkForTransaction(compileStatement(each.text, parameters)));
+  });
   if (statements.every((statement) => statement.kind === "select")) {
     return readAll(context, statements, detail);
   }
@@ -143,7 +148,5 @@ export const executeTransaction: Handler = (input, context) => {
       "ExecuteTransaction API does not support both read and write operations in the same request.",
     );
   }
-  // The text of all statements together is small beside the limit.
-  checkTransactionSize(sumOf(parameters.flat(), sizeOfValue));
   return writeAll(context, statements, { given, detail, token });
 };

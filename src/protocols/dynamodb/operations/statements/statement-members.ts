@@ -1,9 +1,14 @@
 // The members that give a statement, alone or as an element of a batch or a transaction.
 
-import type { AttributeValue } from "../../../../state/tables/index.ts";
+import type { LoopClock } from "../../../../base/index.ts";
+import {
+  type AttributeValue,
+  itemBytesMax,
+  nestingLevelsMax,
+} from "../../../../state/tables/index.ts";
 import {
   asStructure,
-  readAttributeValue,
+  AttributeReader,
   readBoolean,
   readList,
   readString,
@@ -14,6 +19,7 @@ import { readReturnsItemOnFailure } from "../items/write-members.ts";
 
 /** @limit dynamodb: Characters of a PartiQL statement. It is refused. */
 const statementLengthMax = 8_192;
+const sliceMs = 10;
 
 export interface GivenStatement {
   readonly text: string;
@@ -54,6 +60,26 @@ export function readStatements(
   );
 }
 
+/** Together they have no more elements than an item can have, which bounds the work on them. */
 export function readParameters({ parameters }: GivenStatement): AttributeValue[] {
-  return parameters.map((parameter) => readAttributeValue(parameter, "older"));
+  const reader = new AttributeReader("older", itemBytesMax);
+  return parameters.map((parameter) => reader.value(parameter, nestingLevelsMax));
+}
+
+/** Compiles one statement after the other. Other work comes between those that take long. */
+export async function compileEach<Compiled>(
+  clock: LoopClock,
+  statements: readonly GivenStatement[],
+  compile: (given: GivenStatement, at: number) => Compiled,
+): Promise<Compiled[]> {
+  const compiled: Compiled[] = [];
+  let sinceMs = clock.monotonicMs();
+  for (const [at, given] of statements.entries()) {
+    if (clock.monotonicMs() - sinceMs >= sliceMs) {
+      await new Promise<void>((resolve) => clock.soon(resolve));
+      sinceMs = clock.monotonicMs();
+    }
+    compiled.push(compile(given, at));
+  }
+  return compiled;
 }

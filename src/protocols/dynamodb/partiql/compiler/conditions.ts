@@ -1,20 +1,28 @@
 // Compiles a WHERE clause to the tree that condition and filter expressions have.
 
-import type {
-  AttributeType,
-  Comparator,
-  Condition,
-  Operand,
-  Path,
+import {
+  type AttributeType,
+  type Comparator,
+  type Condition,
+  type Operand,
+  type Path,
+  sumOf,
 } from "../../../../state/tables/index.ts";
 import { validationError } from "../../errors.ts";
-import { attributeTypeProblem, operandProblem } from "../../expressions/index.ts";
+import {
+  attributeTypeProblem,
+  inCountText,
+  inOperandsMax,
+  operandCountText,
+  operandProblem,
+  operatorCountText,
+  operatorsMax,
+  pathRequiredText,
+} from "../../expressions/index.ts";
 import type { Call, Expression, Operation } from "../syntax/tree.ts";
 import { compileValue, isValue, type Parameters } from "./literals.ts";
 import { compilePath, isPath } from "./paths.ts";
 import { misplaced, refusalAt, refuseIf } from "./refusals.ts";
-
-const inOperandsMax = 100;
 
 /** What `IS type` tests for. DynamoDB has nothing like PartiQL's other types. */
 const testedTypes: ReadonlyMap<string, readonly AttributeType[]> = new Map([
@@ -31,7 +39,24 @@ const testedTypes: ReadonlyMap<string, readonly AttributeType[]> = new Map([
   ["bag", ["SS", "NS", "BS"]],
 ]);
 
-export function compileCondition(expression: Expression, parameters: Parameters): Condition {
+/** It has the limit of any other condition, which bounds what it costs to decide it. */
+export function compileWhere(where: Expression, parameters: Parameters): Condition {
+  const condition = compileCondition(where, parameters);
+  const count = countOperators(condition);
+  if (count > operatorsMax) {
+    throw validationError(operatorCountText(count));
+  }
+  return condition;
+}
+
+function countOperators(condition: Condition): number {
+  if ("conditions" in condition) {
+    return condition.conditions.length - 1 + sumOf(condition.conditions, countOperators);
+  }
+  return condition.kind === "not" ? 1 + countOperators(condition.condition) : 1;
+}
+
+function compileCondition(expression: Expression, parameters: Parameters): Condition {
   switch (expression.kind) {
     case "operation":
       return compileOperation(expression, parameters);
@@ -128,9 +153,7 @@ function compileIn(operand: Operand, list: Expression, parameters: Parameters): 
   }
   const { length } = list.elements;
   if (length > inOperandsMax) {
-    throw validationError(
-      `The IN operator is provided with too many operands; number of operands: ${length}`,
-    );
+    throw validationError(inCountText(length));
   }
   return checked({
     kind: "in",
@@ -195,19 +218,14 @@ function compileOperand(expression: Expression, parameters: Parameters): Operand
 /** The operand of a function that takes only a document path. */
 export function pathOperandOf(name: string, operand: Expression): Path {
   if (!isPath(operand)) {
-    throw validationError(
-      `Operator or function requires a document path; operator or function: ${name}`,
-    );
+    throw validationError(pathRequiredText(name));
   }
   return compilePath(operand);
 }
 
 function checkOperandCount({ name, operands }: Call, count: number): void {
   if (operands.length !== count) {
-    throw validationError(
-      "Incorrect number of operands for operator or function; " +
-        `operator or function: ${name}, number of operands: ${operands.length}`,
-    );
+    throw validationError(operandCountText(name, operands.length));
   }
 }
 

@@ -14,7 +14,7 @@ import type {
   StatementSyntax,
   UpdateSyntax,
 } from "../syntax/tree.ts";
-import { compileCondition } from "./conditions.ts";
+import { compileWhere } from "./conditions.ts";
 import { compileItem, type Parameters } from "./literals.ts";
 import { compilePath, isPath } from "./paths.ts";
 import { kindNameOf } from "./refusals.ts";
@@ -86,7 +86,7 @@ function compileSelect(select: SelectSyntax, parameters: Parameters): Select {
     kind: "select",
     ...compileSource(select),
     columns: select.columns,
-    where: select.where && compileCondition(select.where, parameters),
+    where: select.where && compileWhere(select.where, parameters),
     orderBy: select.orderBy.map(({ by, isDescending }) => ({
       path: compilePath(by),
       isDescending,
@@ -130,7 +130,7 @@ function compileChange(change: UpdateSyntax | DeleteSyntax, parameters: Paramete
     );
   }
   const update = change.kind === "update" ? compileUpdate(change.changes, parameters) : undefined;
-  const where = change.where && compileCondition(change.where, parameters);
+  const where = change.where && compileWhere(change.where, parameters);
   return update === undefined
     ? { kind: "delete", table, where, returning }
     : { kind: "update", table, where, update, returning };
