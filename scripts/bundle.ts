@@ -39,6 +39,8 @@ const options = {
     "@noble/hashes/legacy.js": "./node_modules/@noble/hashes/legacy.js",
     "decimal.js": "./node_modules/decimal.js/decimal.mjs",
   },
+  // Its files have no notice that esbuild would keep.
+  footer: { js: "/*! @noble/hashes: MIT License, Copyright (c) 2022 Paul Miller */" },
   platform: "node",
   target: "node26",
   logLevel: "warning",
