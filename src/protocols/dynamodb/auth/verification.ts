@@ -37,10 +37,9 @@ export async function verify(
   const time = basicTimeOf(signedMs);
   checkScope(signature, time);
   checkAge(signedMs, lifeMsOf(signature), nowMs);
-  const parameters = queryOf(request);
   const content = {
     path: pathOf(request),
-    query: Object.fromEntries(parameters.keys().map((name) => [name, parameters.getAll(name)])),
+    query: valuesByName(queryOf(request)),
     headers: signedHeadersOf(request, signature),
     // Never the hash that a header claims, nor "UNSIGNED-PAYLOAD".
     bodyHash: await hashOf(request.body),
@@ -54,6 +53,13 @@ export async function verify(
         "AWS Secret Access Key and signing method. Consult the service documentation for details.",
     );
   }
+}
+
+/** `getAll` for each name would let a stranger's long query string take quadratic time. */
+function valuesByName(parameters: URLSearchParams): Record<string, string[]> {
+  const values = new Map<string, string[]>();
+  parameters.forEach((value, name) => values.getOrInsert(name, []).push(value));
+  return Object.fromEntries(values);
 }
 
 async function hashOf(body: Uint8Array): Promise<string> {

@@ -133,7 +133,11 @@ describe("a signature", () => {
     readonly query?: object;
     readonly body?: string;
   }): Promise<string> {
-    const query = new URLSearchParams(signed.query as Record<string, string>);
+    const query = new URLSearchParams(
+      Object.entries(signed.query ?? {}).flatMap(([name, values]: [string, string | string[]]) =>
+        [values].flat().map((value): [string, string] => [name, value]),
+      ),
+    );
     const url = `${follower.clientUrl}/${query.size > 0 ? `?${query.toString()}` : ""}`;
     const reply = await fetch(url, {
       method: "POST",
@@ -152,6 +156,13 @@ describe("a signature", () => {
     expect(await send(await signer().sign(request(`{${" ".repeat(300_000)}}`)))).toBe("ok");
     const { host: _, ...headers } = (await signer().sign(request())).headers;
     expect((await overHttp2(follower.clientUrl, headers, "{}")).status).toBe(200);
+  });
+
+  it("covers each value of a parameter that is repeated", async () => {
+    const a = Array.from({ length: 1_000 }, (_, at) => String(at));
+    const signed = await signer().sign({ ...request(), query: { a } });
+    expect(await send(signed)).toBe("ok");
+    expect(await send({ ...signed, query: { a: a.slice(0, -1) } })).toMatch(/^InvalidSignature/);
   });
 
   it("covers the body and the operation", async () => {
