@@ -28,6 +28,11 @@ import { planReads, type Read } from "./read-plan.ts";
 import { resolveSelection, selectedJson, type Selection } from "./selections.ts";
 import { finalValueOf } from "./sort-ranges.ts";
 
+/** @limit dynamodb: Columns of a PartiQL SELECT, times the items that are read. The page ends. */
+const cellsMax = 1_000_000;
+/** Their columns are picked in one step. */
+const stepItems = 512;
+
 export interface SelectRequest {
   readonly select: Select;
   readonly isConsistent: boolean;
@@ -106,7 +111,8 @@ export function* selectSteps(request: SelectRequest, table: TableSchema): ReadSt
       : decodeNextToken(request.nextToken, digest(), reads.length);
   const items: JsonPart[] = [];
   const cost = { tableUnits: 0, indexUnits: 0 };
-  const left = { limit: request.limit ?? Infinity, bytesMax: pageBytesMax };
+  const affordable = columns ? Math.ceil(cellsMax / columns.length) : Infinity;
+  const left = { limit: Math.min(request.limit ?? Infinity, affordable), bytesMax: pageBytesMax };
   let lastEvaluatedKey: Item | undefined;
   // A filter costs its size in each read, however little that finds.
   const filterBytes = request.select.where ? sizeOfCondition(request.select.where) : 0;
@@ -120,6 +126,9 @@ export function* selectSteps(request: SelectRequest, table: TableSchema): ReadSt
     );
     for (const item of page.items) {
       items.push(selectedJson(item, columns));
+      if (columns !== undefined && items.length % stepItems === 0) {
+        yield;
+      }
     }
     left.limit -= page.scannedCount;
     left.bytesMax -= page.sizeBytes;

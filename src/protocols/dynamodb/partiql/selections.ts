@@ -62,7 +62,8 @@ export function selectedJson(json: Uint8Array, columns: Selection["columns"]): J
     return json;
   }
   const item = JSON.parse(fromUtf8Exactly(json)) as Item;
+  const found = columns.filter(({ path }) => valueAt(item, path) !== undefined);
   return JSON.stringify(
-    Object.fromEntries(columns.map(({ name, path }) => [name, valueAt(item, path)])),
+    Object.fromEntries(found.map(({ name, path }) => [name, valueAt(item, path)])),
   );
 }

@@ -215,6 +215,12 @@ export function readAttributeValue(
   return new AttributeReader(layer, itemBytesMax).value(json, levelsMax);
 }
 
+/** For all keys of a request. Valid ones are small, so together they get the work of one item. */
+export function keyReader(): (json: unknown) => Item {
+  const reader = new AttributeReader("current", itemBytesMax);
+  return (json) => reader.attributes(json, nestingLevelsMax);
+}
+
 /** An item or a key. */
 export function readAttributes(json: unknown, layer: Layer = "current"): Item {
   return new AttributeReader(layer, itemBytesMax).attributes(json, nestingLevelsMax);

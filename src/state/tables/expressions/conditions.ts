@@ -1,6 +1,7 @@
 // Decides conditions and filters. No item makes one fail: what cannot be compared is false.
 
 import {
+  attributeCountOf,
   type AttributeValue,
   binaryLength,
   compareValues,
@@ -15,6 +16,7 @@ import {
   typeOf,
 } from "../values/index.ts";
 import { valueAt } from "./paths.ts";
+import { hasSubstring } from "./substrings.ts";
 import type { Condition, Operand, Path } from "./trees.ts";
 
 /** Undefined stands for an attribute that is missing. */
@@ -91,13 +93,23 @@ function lengthOf(value: AttributeValue): number | undefined {
     return value.L.length;
   }
   if ("M" in value) {
-    return Object.keys(value.M).length;
+    return attributeCountOf(value.M);
   }
   return isSet(value) ? membersOf(value).length : undefined;
 }
 
+/** `a IN (b, b, ...)` can compare the same two large sets or documents a thousand times. */
+const equalities = new WeakMap<AttributeValue, WeakMap<AttributeValue, boolean>>();
+
 function areEqual(a: Found, b: Found): boolean {
-  return a !== undefined && b !== undefined && equalValues(a, b);
+  if (a === undefined || b === undefined) {
+    return false;
+  }
+  if (!(isSet(a) || "L" in a || "M" in a)) {
+    return equalValues(a, b);
+  }
+  const known = equalities.getOrInsertComputed(a, () => new WeakMap());
+  return known.getOrInsertComputed(b, () => equalValues(a, b));
 }
 
 /** NaN, with which every comparison is false, if the two have no order. */
@@ -107,7 +119,7 @@ function order(a: Found, b: Found): number {
 
 function beginsWith(whole: AttributeValue, prefix: AttributeValue): boolean {
   if ("B" in whole && "B" in prefix) {
-    return atob(whole.B).startsWith(atob(prefix.B));
+    return atob(whole.B.slice(0, prefix.B.length)).startsWith(atob(prefix.B));
   }
   return "S" in whole && "S" in prefix && whole.S.startsWith(prefix.S);
 }
@@ -121,9 +133,9 @@ function contains(whole: AttributeValue, part: AttributeValue): boolean {
     return isOfItsType && membersOf(whole).includes(textOf(part));
   }
   if ("B" in whole && "B" in part) {
-    return atob(whole.B).includes(atob(part.B));
+    return hasSubstring(atob(whole.B), atob(part.B));
   }
-  return "S" in whole && "S" in part && whole.S.includes(part.S);
+  return "S" in whole && "S" in part && hasSubstring(whole.S, part.S);
 }
 
 /** Of all its parts, from left to right. */
@@ -157,6 +169,21 @@ export function conditionPaths(condition: Condition): Path[] {
   return operandsOf(condition)
     .map(innermostOf)
     .flatMap((operand) => (operand.kind === "path" ? [operand.path] : []));
+}
+
+/** How often it may go through the item. A comparison with a value costs only that value's size. */
+export function passesOfCondition(condition: Condition): number {
+  switch (condition.kind) {
+    case "and":
+    case "or":
+      return sumOf(condition.conditions, passesOfCondition);
+    case "not":
+      return passesOfCondition(condition.condition);
+    case "contains":
+      return 1;
+    default:
+      return Math.max(0, operandsOf(condition).filter(({ kind }) => kind === "path").length - 1);
+  }
 }
 
 /** The size of its operands, which bounds what it costs to decide it for a small item. */

@@ -8,6 +8,7 @@ import {
   applyUpdate,
   createsItem,
   evaluateCondition,
+  passesOfCondition,
   updateTooLarge,
 } from "../expressions/index.ts";
 import type { Now, TableTransaction } from "../maintenance/job.ts";
@@ -206,7 +207,10 @@ export class WriteExecutor {
   #plan(action: Action, key: Uint8Array): Plan {
     const table = this.#tableOf(action);
     const before = readItemAt(this.#transaction, key);
-    this.#writer.expend(before?.record.length ?? 0);
+    if (before !== undefined) {
+      const passes = action.condition === undefined ? 0 : passesOfCondition(action.condition);
+      this.#writer.expend(before.record.length + passes * before.sizeBytes);
+    }
     checkCondition(action, before);
     return { action, table, key, before, after: itemAfter(table, action, before), isExpiry: false };
   }

@@ -3,7 +3,12 @@
 
 import { assert, successor, utf8 } from "../../../base/index.ts";
 import type { DataReader, ReadSteps, ValueRow } from "../../mvcc/contract.ts";
-import { evaluateCondition, project, sizeOfCondition } from "../expressions/index.ts";
+import {
+  evaluateCondition,
+  passesOfCondition,
+  project,
+  sizeOfCondition,
+} from "../expressions/index.ts";
 import { billedBytesOf, itemKeyOf, readItemAt } from "../items/index.ts";
 import { pickAttributes, StoredItem } from "../values/index.ts";
 import { PageMeter } from "./page-cost.ts";
@@ -16,10 +21,13 @@ export const pageBytesMax: number = 1024 * 1024;
 
 /** @limit dynamodb: Size of a filter's values, times the items that are read. The page ends. */
 const filterWorkBytesMax = 64 * 1024 * 1024;
+/** @limit dynamodb: Size of a page, times its filter's searches in each item. The page ends. */
+const searchedBytesMax = 32 * 1024 * 1024;
 
 /** A chunk takes about a millisecond, and a few with a filter. */
 const chunkRowsMax = 512;
 const chunkBytesMax = 256 * 1024;
+const chunkFilterWorkBytesMax = 1024 * 1024;
 /** Or the last chunks of a page would get ever smaller. */
 const chunkBytesMin = 32 * 1024;
 
@@ -42,6 +50,7 @@ class PageReader {
   readonly #meter: PageMeter;
   readonly #limit: number;
   readonly #bytesMax: number;
+  readonly #chunkRows: number;
   readonly #items: Uint8Array[] = [];
   #count = 0;
   #scannedCount = 0;
@@ -50,11 +59,13 @@ class PageReader {
 
   constructor(plan: PagePlan) {
     const { limit = Infinity, bytesMax = pageBytesMax, filter } = plan.request;
-    const affordable = filter ? Math.ceil(filterWorkBytesMax / sizeOfCondition(filter)) : Infinity;
+    const filterBytes = filter ? sizeOfCondition(filter) : 0;
+    const passes = filter ? passesOfCondition(filter) : 0;
     this.#plan = plan;
     this.#meter = new PageMeter(plan);
-    this.#limit = Math.min(limit, affordable);
-    this.#bytesMax = bytesMax;
+    this.#limit = Math.min(limit, Math.ceil(filterWorkBytesMax / filterBytes));
+    this.#bytesMax = Math.min(bytesMax, Math.ceil(searchedBytesMax / passes));
+    this.#chunkRows = Math.min(chunkRowsMax, Math.ceil(chunkFilterWorkBytesMax / filterBytes));
   }
 
   get isFull(): boolean {
@@ -70,7 +81,7 @@ class PageReader {
       const { key } = this.#last.row;
       [start, end] = isReverse ? [start, key] : [successor(key), end];
     }
-    const limit = Math.min(chunkRowsMax, this.#limit - this.#scannedCount);
+    const limit = Math.min(this.#chunkRows, this.#limit - this.#scannedCount);
     let bytesLeft = Math.min(chunkBytesMax, this.#bytesMax - this.#sizeBytes);
     const readAhead = { bytesLeft: Math.max(chunkBytesMin, bytesLeft), noteError: ignore };
     const rows = data.rows(start, end, limit, isReverse, readAhead);

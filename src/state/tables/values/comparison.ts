@@ -38,11 +38,19 @@ export function equalValues(a: AttributeValue, b: AttributeValue): boolean {
   return "BOOL" in a && "BOOL" in b ? a.BOOL === b.BOOL : true;
 }
 
+/** A large map may be compared with each element of a long list, so it is counted only once. */
+const largeCounts = new WeakMap<Item, number>();
+const largeCountMin = 32;
+
+export function attributeCountOf(item: Item): number {
+  const count = largeCounts.get(item) ?? Object.keys(item).length;
+  return count < largeCountMin ? count : largeCounts.getOrInsert(item, count);
+}
+
 export function equalItems(a: Item, b: Item): boolean {
-  const names = Object.keys(a);
   return (
-    names.length === Object.keys(b).length &&
-    names.every((name) => {
+    attributeCountOf(a) === attributeCountOf(b) &&
+    Object.keys(a).every((name) => {
       const other = attributeOf(b, name);
       return other !== undefined && equalValues(a[name] as AttributeValue, other);
     })
@@ -73,5 +81,11 @@ export function compareValues(a: AttributeValue, b: AttributeValue): number | un
   if ("N" in a && "N" in b) {
     return compareNumbers(a.N, b.N);
   }
-  return "B" in a && "B" in b ? compareBytes(fromBase64(a.B), fromBase64(b.B)) : undefined;
+  return "B" in a && "B" in b ? compareBinaries(a.B, b.B) : undefined;
+}
+
+/** Of the longer one it decodes only one group of base64 more than the shorter one has. */
+function compareBinaries(a: string, b: string): number {
+  const length = Math.min(a.length, b.length) + 4;
+  return compareBytes(fromBase64(a.slice(0, length)), fromBase64(b.slice(0, length)));
 }

@@ -24,7 +24,7 @@ import { closingJson, itemJson, joinJson, type JsonPart, spliceJson } from "../.
 import { requireSingleAccount, resolveTableName } from "../../table-names.ts";
 import {
   asStructure,
-  readAttributes,
+  keyReader,
   readBoolean,
   readList,
   type Structure,
@@ -53,8 +53,12 @@ function identityOf(key: Item): string {
   return JSON.stringify(Object.entries(key).sort(([a], [b]) => compareStrings(a, b)));
 }
 
-function readTableRequest(tableName: string, members: Structure): TableRequest {
-  const keys = (readList(members, "Keys") ?? []).map((key) => readAttributes(key));
+function readTableRequest(
+  tableName: string,
+  members: Structure,
+  readKey: (json: unknown) => Item,
+): TableRequest {
+  const keys = (readList(members, "Keys") ?? []).map(readKey);
   const projection = readProjection(members);
   if (new Set(keys.map(identityOf)).size < keys.length) {
     throw duplicateKeys();
@@ -108,7 +112,10 @@ export const batchGetItem: Handler = (input, { executor, caller, region }) => {
   });
   const detail = readCapacityDetail(input, violations);
   violations.throwIfAny();
-  const requests = tables.map(({ tableName, members }) => readTableRequest(tableName, members));
+  const readKey = keyReader();
+  const requests = tables.map(({ tableName, members }) =>
+    readTableRequest(tableName, members, readKey),
+  );
   checkProjectionForms(tables.map(({ members }) => members));
   if (sumOf(requests, ({ keys }) => keys.length) > keysMax) {
     throw tooManyItems("BatchGetItem");

@@ -6,7 +6,7 @@ import type { Handler } from "../../context.ts";
 import { readTransactProjection } from "../../expressions/index.ts";
 import { closingJson, itemJson, joinJson, spliceJson } from "../../json-splice.ts";
 import { requireSingleAccount, resolveTableName } from "../../table-names.ts";
-import { readAttributes, readStructure, Violations } from "../../validation/index.ts";
+import { keyReader, readStructure, Violations } from "../../validation/index.ts";
 import { actionPathOf, readActionTableName, readTransactItems } from "./transact-members.ts";
 
 export const transactGetItems: Handler = (input, { executor, caller, region }) => {
@@ -23,10 +23,11 @@ export const transactGetItems: Handler = (input, { executor, caller, region }) =
   });
   const detail = readCapacityDetail(input, violations);
   violations.throwIfAny();
+  const readKey = keyReader();
   const checked = given.map(({ members, key, tableName }) => ({
     tableName,
     projection: readTransactProjection(members),
-    key: readAttributes(key),
+    key: readKey(key),
   }));
   requireSingleAccount(checked.map(({ tableName }) => tableName));
   const gets = checked.map((get) => ({ ...get, table: resolveTableName(get.tableName) }));
