@@ -55,7 +55,7 @@ async function readMetrics({ connection }: Context): Promise<MetricsText> {
   }
   throw new CommandError(
     exitCodes.error,
-    `cannot tell whether the source has keys of Redis or Memcached clients: ${textOf(failure)}`,
+    `cannot tell whether the source has data of other protocols: ${textOf(failure)}`,
     "--etcd-only says that only etcd's keys are meant",
   );
 }

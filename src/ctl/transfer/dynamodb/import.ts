@@ -182,9 +182,13 @@ function plan(
 
 class IncompleteTable extends CommandError {
   constructor(cause: unknown, { name, writtenCount }: Destination, itemCount: number) {
+    const lack =
+      writtenCount === itemCount
+        ? "all items were written, but indexes or settings may be missing"
+        : `${writtenCount} of ${itemsText(itemCount)} were acknowledged`;
     super(
       cause instanceof CommandError ? cause.exitCode : exitCodes.error,
-      `${textOf(cause)}; ${name} is incomplete, with ${writtenCount} of ${itemsText(itemCount)}`,
+      `${textOf(cause)}; ${name} is incomplete: ${lack}`,
       "delete that table before you import it again",
       { cause },
     );

@@ -99,7 +99,7 @@ describe("an export of AWS", () => {
     const { root, schema } = awsExport(itemsOf(200, { fill: { S: "x".repeat(50_000) } }));
     const { exit, out, err } = await transfer(small, "import", [root, `--schema=${schema}`]);
     expect({ exit, out }).toEqual({ exit: 1, out: "" });
-    expect(err).toMatch(/quota.*; Catalog is incomplete, with \d+ of 200 items/);
+    expect(err).toMatch(/quota.*; Catalog is incomplete: \d+ of 200 items/);
   });
 });
 
