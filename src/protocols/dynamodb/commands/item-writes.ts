@@ -11,6 +11,8 @@ import {
   type ItemWrite,
   TableError,
   tableKeyRange,
+  testsValues,
+  usesStoredValues,
   WriteExecutor,
 } from "../../../state/tables/index.ts";
 
@@ -22,13 +24,22 @@ export type WriteOutcome = readonly ActionResult[] | TableError | "postponed";
 /** A request of 16 MiB grows where its numbers are written out. */
 export const entryBytesMax: number = 48 * 1024 * 1024;
 
-/** A condition needs no permission to read, as at AWS. Getting attributes back does. */
+/** A failed condition or an overflowing sum tells of a value too, one bit at a time. */
+function revealsValues(action: Action): boolean {
+  return (
+    action.returnsItem === true ||
+    action.returnsItemOnFailure === true ||
+    (action.condition !== undefined && testsValues(action.condition)) ||
+    (action.kind === "update" && usesStoredValues(action.update))
+  );
+}
+
 function denialOfAction(caller: PermissionChecker, action: Action): Denial {
   const { key, rangeEnd } = tableKeyRange(action.table);
   if (action.kind === "check") {
     return caller.read(key, rangeEnd);
   }
-  const reads = action.returnsItem === true || action.returnsItemOnFailure === true;
+  const reads = revealsValues(action);
   return caller.write(key, rangeEnd) ?? (reads ? caller.read(key, rangeEnd) : undefined);
 }
 

@@ -171,6 +171,19 @@ export function conditionPaths(condition: Condition): Path[] {
     .flatMap((operand) => (operand.kind === "path" ? [operand.path] : []));
 }
 
+/** Whether it asks for more than which attributes exist. */
+export function testsValues(condition: Condition): boolean {
+  switch (condition.kind) {
+    case "and":
+    case "or":
+      return condition.conditions.some(testsValues);
+    case "not":
+      return testsValues(condition.condition);
+    default:
+      return condition.kind !== "attribute_exists" && condition.kind !== "attribute_not_exists";
+  }
+}
+
 /** How often it may go through the item. A comparison with a value costs only that value's size. */
 export function passesOfCondition(condition: Condition): number {
   switch (condition.kind) {

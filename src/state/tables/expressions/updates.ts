@@ -42,6 +42,13 @@ export function createsItem(update: Update): boolean {
   return update.length === 0 || update.some(storesValue);
 }
 
+/** Whether it works with stored values, and does not only replace or remove them. */
+export function usesStoredValues(update: Update): boolean {
+  return update.some((action) =>
+    action.kind === "SET" ? action.term.kind !== "value" : action.kind !== "REMOVE",
+  );
+}
+
 /** The names that SET and ADD write and the values that they are given, each time it is used. */
 export function sizeOfUpdate(update: Update): number {
   return sumOf(update.filter(storesValue), (action) => {

@@ -18,7 +18,7 @@ async function createTable(db: RawDynamoDb, TableName: string): Promise<void> {
   await db.call("DescribeTable", { TableName });
 }
 
-test("a write needs permission to write, and to read if it shows the item", async () => {
+test("a write needs permission to write, and to read if it tells of stored values", async () => {
   await using db = await startDynamoDb();
   await using admin = connect({ endpoints: [db.url] });
   await admin.userAdd({ name: "root", options: { noPassword: true } });
@@ -40,9 +40,14 @@ test("a write needs permission to write, and to read if it shows the item", asyn
   const inbox = { TableName: "inbox", Item: Key, Key };
   const prices = { TableName: "prices", Item: Key, Key };
   const condition = { ConditionExpression: "attribute_not_exists(price)" };
+  const one = { ...inbox, ExpressionAttributeValues: { ":one": { N: "1" } } };
   const puts = [{ PutRequest: { Item: Key } }];
   const cases: [isPermitted: boolean, operation: string, input: Json][] = [
     [true, "PutItem", { ...inbox, ...condition }],
+    [true, "UpdateItem", { ...one, UpdateExpression: "SET a = :one REMOVE b" }],
+    [false, "PutItem", { ...one, ConditionExpression: "attribute_exists(a) AND NOT a < :one" }],
+    [false, "UpdateItem", { ...one, UpdateExpression: "SET b = a + :one" }],
+    [false, "UpdateItem", { ...one, UpdateExpression: "ADD a :one" }],
     [false, "PutItem", prices],
     [false, "GetItem", inbox],
     [false, "DeleteItem", { ...inbox, ReturnValues: "ALL_OLD" }],

@@ -86,7 +86,8 @@ const item = "topic = 'c' AND n = 1";
 
 it.each([
   [`SELECT * FROM log WHERE ${item}`, ["reader"]],
-  [`DELETE FROM log WHERE ${item} AND x = 1`, ["writer"]],
+  [`DELETE FROM log WHERE ${item}`, ["writer"]],
+  [`DELETE FROM log WHERE ${item} AND x = 1`, []],
   // Nobody learns from an error which tables there are, or what their keys are.
   ["DELETE FROM log WHERE x = 1", ["writer"]],
   ["DELETE FROM absent WHERE x = 1", []],
