@@ -142,3 +142,30 @@ test("the keys of a request are together checked no further than one item", asyn
     expect(refusal.message).toContain("Item size has exceeded");
   }
 });
+
+test("so are the parameters of a statement, and legacy values", async () => {
+  const [a, b] = [{ SS: names(1_000) }, { L: times(409_000, () => 0) }];
+  const update = { TableName: "Texts", Key: { id: { N: "0" } } };
+  const entries = { a: { Value: a }, b: { Value: b } };
+  const Statement = "UPDATE Texts SET a = ? SET b = ? WHERE id = 0";
+  for (const refusal of [
+    await member().refusal("UpdateItem", { ...update, Expected: entries }),
+    await member().refusal("UpdateItem", { ...update, AttributeUpdates: entries }),
+    await member().refusal("ExecuteStatement", { Statement, Parameters: [a, b] }),
+  ]) {
+    expect(refusal.message).toContain("Item size has exceeded");
+  }
+});
+
+test("a list goes on past more backups than one read takes", async () => {
+  const TableName = "Saved";
+  await fill(TableName, []);
+  await Promise.all(
+    times(105, () => member().call("CreateBackup", { TableName, BackupName: "one" })),
+  );
+  const first = await member().call("ListBackups");
+  const ExclusiveStartBackupArn = first["LastEvaluatedBackupArn"];
+  const second = await member().call("ListBackups", { ExclusiveStartBackupArn });
+  expect(first["BackupSummaries"]).toHaveLength(100);
+  expect(second["BackupSummaries"]).toHaveLength(5);
+});

@@ -11,16 +11,17 @@ import {
 } from "../../../state/tables/index.ts";
 import { validationError } from "../errors.ts";
 import {
-  readAttributeValue,
   readString,
   readStrings,
   readStructure,
   type Structure,
+  type ValueReader,
+  valueReader,
   Violations,
 } from "../validation/index.ts";
 import { readEntries } from "./legacy-conditions.ts";
 
-function actionOf(attribute: string, entry: Structure): UpdateAction {
+function actionOf(attribute: string, entry: Structure, read: ValueReader): UpdateAction {
   const violations = new Violations();
   const action = violations.oneOf(
     readString(entry, "Action") ?? "PUT",
@@ -36,7 +37,7 @@ function actionOf(attribute: string, entry: Structure): UpdateAction {
     }
     return { kind: "REMOVE", path };
   }
-  const value = readAttributeValue(json);
+  const value = read(json);
   if (action === "DELETE" && !isSet(value)) {
     throw invalidParameter(
       `DELETE action with value is not supported for the type ${typeOf(value)}`,
@@ -51,7 +52,8 @@ function actionOf(attribute: string, entry: Structure): UpdateAction {
 }
 
 export function readAttributeUpdates(input: Structure): Update {
-  return readEntries(input, "AttributeUpdates").map(([name, entry]) => actionOf(name, entry));
+  const read = valueReader();
+  return readEntries(input, "AttributeUpdates").map(([name, entry]) => actionOf(name, entry, read));
 }
 
 export function readAttributesToGet(input: Structure): Projection | undefined {

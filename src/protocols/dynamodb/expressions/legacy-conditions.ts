@@ -20,11 +20,12 @@ import {
   readString,
   readStructure,
   type Structure,
+  type ValueReader,
   Violations,
   violationText,
 } from "../validation/index.ts";
 import { keyConditionsOf } from "./key-conditions.ts";
-import { readOperandValue } from "./placeholders.ts";
+import { operandReader } from "./placeholders.ts";
 
 interface ComparisonOperator {
   /** Of AttributeValueList. Undefined for one or more. */
@@ -113,8 +114,11 @@ function checkValues(name: OperatorName, values: readonly AttributeValue[]): voi
   }
 }
 
-function comparison(attribute: string, name: OperatorName, json: readonly unknown[]): Condition {
-  const values = json.map(readOperandValue);
+function comparison(
+  attribute: string,
+  name: OperatorName,
+  values: readonly AttributeValue[],
+): Condition {
   checkValues(name, values);
   const operands = values.map((value): Operand => ({ kind: "value", value }));
   return operators[name].translate(
@@ -150,7 +154,7 @@ function readOperator(
   return name;
 }
 
-function expectation(attribute: string, entry: Structure): Condition {
+function expectation(attribute: string, entry: Structure, read: ValueReader): Condition {
   const refusal = (text: string): Error => invalidParameter(`${text} for Attribute: ${attribute}`);
   const operator = readOperator(entry, "Expected", attribute);
   const exists = readBoolean(entry, "Exists");
@@ -169,7 +173,7 @@ function expectation(attribute: string, entry: Structure): Condition {
         `Value or AttributeValueList must be used with ComparisonOperator: ${operator}`,
       );
     }
-    return comparison(attribute, operator, values ?? []);
+    return comparison(attribute, operator, (values ?? []).map(read));
   }
   if (list !== undefined) {
     throw refusal("AttributeValueList can only be used with a ComparisonOperator");
@@ -183,16 +187,17 @@ function expectation(attribute: string, entry: Structure): Condition {
   if (value === undefined) {
     throw refusal(`Value must be provided when Exists is ${exists ?? null}`);
   }
-  return comparison(attribute, "EQ", [value]);
+  return comparison(attribute, "EQ", [read(value)]);
 }
 
 function readComparisons(input: Structure, member: string): Condition[] {
+  const read = operandReader();
   return readEntries(input, member).map(([attribute, entry]) => {
     if (member === "Expected") {
-      return expectation(attribute, entry);
+      return expectation(attribute, entry, read);
     }
     const operator = readOperator(entry, member, attribute) as OperatorName;
-    return comparison(attribute, operator, readList(entry, "AttributeValueList") ?? []);
+    return comparison(attribute, operator, (readList(entry, "AttributeValueList") ?? []).map(read));
   });
 }
 

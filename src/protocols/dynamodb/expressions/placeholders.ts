@@ -10,9 +10,10 @@ import { validationError } from "../errors.ts";
 import {
   asString,
   AttributeReader,
-  readAttributeValue,
   readStructure,
   type Structure,
+  type ValueReader,
+  valueReader,
 } from "../validation/index.ts";
 import { ExpressionError, expressionTooLarge, refuse } from "./expression-error.ts";
 
@@ -49,8 +50,8 @@ function readKeys(map: Structure | undefined, member: string, syntax: RegExp): r
 /** A value that is only compared may have one level more than an item. */
 const operandLevelsMax = nestingLevelsMax + 1;
 
-export function readOperandValue(json: unknown): AttributeValue {
-  return readAttributeValue(json, "current", operandLevelsMax);
+export function operandReader(): ValueReader {
+  return valueReader("current", operandLevelsMax);
 }
 
 export class Placeholders {

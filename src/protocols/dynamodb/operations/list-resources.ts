@@ -23,35 +23,41 @@ export interface ResourcePage<Resource> {
   readonly last?: Resource | undefined;
 }
 
-export function listResources<Name extends { readonly tableName: string }, Resource extends Name>(
-  { executor, handle, caller }: RequestContext,
+export async function listResources<
+  Name extends { readonly tableName: string },
+  Resource extends Name,
+>(
+  { executor, handle, caller, clock }: RequestContext,
   resources: TableResources<Name, Resource>,
   { tableName, after, limit, matches }: ResourceQuery<Name, Resource>,
-): ResourcePage<Resource> | Promise<ResourcePage<Resource>> {
+): Promise<ResourcePage<Resource>> {
   const mayRead = (resource: Resource): boolean => {
     const { key, rangeEnd } = tableKeyRange(resource.tableName);
     return permissionsOf(handle.auth, caller).read(key, rangeEnd) === undefined;
   };
-  return executor.read(caller, tableName === undefined ? [] : [tableName], (data) => {
-    const found: Resource[] = [];
-    for (let from = after, examined = 0; ; examined += pageResourcesMax) {
-      const listed = resources.list(data, tableName, pageResourcesMax, from);
-      for (const resource of listed.filter(mayRead)) {
-        const isMatch = matches?.(resource) ?? true;
-        if (isMatch && found.length === limit) {
-          return { found, last: found.at(-1) };
-        }
-        if (isMatch) {
-          found.push(resource);
-        } else if (examined >= examinedMax) {
-          // Only one that the caller may read can end a page: its ARN has the table's name.
-          return { found, last: resource };
-        }
+  const tableNames = tableName === undefined ? [] : [tableName];
+  const found: Resource[] = [];
+  for (let from = after, examined = 0; ; examined += pageResourcesMax) {
+    const listed = await executor.read(caller, tableNames, (data) =>
+      resources.list(data, tableName, pageResourcesMax, from),
+    );
+    for (const resource of listed.filter(mayRead)) {
+      const isMatch = matches?.(resource) ?? true;
+      if (isMatch && found.length === limit) {
+        return { found, last: found.at(-1) };
       }
-      if (listed.length < pageResourcesMax) {
-        return { found };
+      if (isMatch) {
+        found.push(resource);
+      } else if (examined >= examinedMax) {
+        // Only one that the caller may read can end a page: its ARN has the table's name.
+        return { found, last: resource };
       }
-      from = listed.at(-1);
     }
-  });
+    if (listed.length < pageResourcesMax) {
+      return { found };
+    }
+    from = listed.at(-1);
+    // Any number that the caller may not read can follow.
+    await new Promise<void>((resolve) => clock.soon(resolve));
+  }
 }

@@ -124,6 +124,12 @@ export class AttributeReader {
     return (isCanonical ? value : { [type]: contents }) as unknown as AttributeValue;
   }
 
+  /** One of many, which counts as an element of a list does. */
+  element(json: unknown, levelsMax: number): AttributeValue {
+    this.#spend(1);
+    return this.value(json, levelsMax);
+  }
+
   attributes(json: unknown, levelsMax: number): Item {
     const given = asStructure(json);
     if (Object.hasOwn(given, "")) {
@@ -213,6 +219,17 @@ export function readAttributeValue(
   levelsMax: number = nestingLevelsMax,
 ): AttributeValue {
   return new AttributeReader(layer, itemBytesMax).value(json, levelsMax);
+}
+
+export type ValueReader = (json: unknown) => AttributeValue;
+
+/** For values that together get the work of one item, however many they are. */
+export function valueReader(
+  layer: Layer = "current",
+  levelsMax: number = nestingLevelsMax,
+): ValueReader {
+  const reader = new AttributeReader(layer, itemBytesMax);
+  return (json) => reader.element(json, levelsMax);
 }
 
 /** For all keys of a request. Valid ones are small, so together they get the work of one item. */
