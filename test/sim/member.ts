@@ -12,7 +12,7 @@ import {
   system,
 } from "../../src/base/index.ts";
 import { type NodeConfig, type NodeStatus, openState, QuorateNode } from "../../src/node/index.ts";
-import { catalogChange, itemWrites } from "../../src/protocols/dynamodb/index.ts";
+import { backupChange, catalogChange, itemWrites } from "../../src/protocols/dynamodb/index.ts";
 import { memcachedTransaction } from "../../src/protocols/memcached/index.ts";
 import { redisTransactionWith } from "../../src/protocols/redis/commands/execution/transaction.ts";
 import { scriptRuntimeWith } from "../../src/protocols/redis/operation.ts";
@@ -307,6 +307,7 @@ export class SimMember {
       memcachedTransaction as Operation,
       itemWrites as Operation,
       catalogChange as Operation,
+      backupChange as Operation,
     ];
     const opened = await openState(disk.engine, { ...config, rng, operations });
     const first = disk.recovered.snapshot?.index ?? 0;

@@ -3,7 +3,7 @@
 
 import type { ValueStore } from "../../state/mvcc/contract.ts";
 import { MissingRecords } from "../../state/mvcc/index.ts";
-import { tableRecords } from "../../state/tables/index.ts";
+import { reservedBytesOf, tableRecords } from "../../state/tables/index.ts";
 import type { Parts } from "../parts.ts";
 
 /** Throws MissingRecords. */
@@ -17,6 +17,7 @@ export class DataSizes {
   #measuredRevision = 0;
   #keyspaceBytes = 0;
   #tableBytes = 0;
+  #reservedBytes = 0;
   #isLoading = false;
 
   constructor({ machine }: Parts<"machine">) {
@@ -34,7 +35,13 @@ export class DataSizes {
     return this.#tableBytes;
   }
 
-  /** While the page between the two is being loaded, both stay as they were last seen. */
+  /** What the backups and restores that are under way will add to the tables. */
+  get reservedBytes(): number {
+    this.#refresh();
+    return this.#reservedBytes;
+  }
+
+  /** While the pages that tell them are being loaded, the sizes stay as they were last seen. */
   #refresh(): void {
     const { data } = this.#machine.state;
     if (data === this.#measuredStore && data.revision === this.#measuredRevision) {
@@ -53,6 +60,7 @@ export class DataSizes {
   #measure(data: ValueStore): void {
     this.#keyspaceBytes = keyspaceBytesOf(data);
     this.#tableBytes = data.liveBytes - this.#keyspaceBytes;
+    this.#reservedBytes = this.#tableBytes === 0 ? 0 : reservedBytesOf(data);
     this.#measuredStore = data;
     this.#measuredRevision = data.revision;
   }

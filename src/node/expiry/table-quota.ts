@@ -32,7 +32,8 @@ export class TableQuotaEnforcer implements TableQuota {
   }
 
   readonly hasSpaceFor = (sizeBytes: number): boolean =>
-    this.bytesMax === 0 || this.sizeInUseBytes + sizeBytes < this.bytesMax;
+    this.bytesMax === 0 ||
+    this.sizeInUseBytes + this.#sizes.reservedBytes + sizeBytes < this.bytesMax;
 
   waitForSpace(sizesBytes: readonly number[]): Promise<void> | undefined {
     const fitting = sizesBytes.filter((sizeBytes) => sizeBytes < this.bytesMax);

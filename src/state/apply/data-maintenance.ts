@@ -1,7 +1,7 @@
 // Executes the maintenance of the data store that the leader proposes.
 
 import { maintenanceRulesAt } from "./release-0-2/maintenance.ts";
-import type { Revision } from "../../base/index.ts";
+import { release03Level, type Revision } from "../../base/index.ts";
 import {
   evict,
   isRemovalDue,
@@ -13,7 +13,7 @@ import {
   type StateClock,
   toUnixMs,
 } from "../keyspace/index.ts";
-import { type JobsResult, type Now, runJobs } from "../tables/index.ts";
+import { type JobsResult, type Now, noteDateCorrection, runJobs } from "../tables/index.ts";
 import type { DataMaintenance } from "../../wire/index.ts";
 import type {
   CommandResult,
@@ -68,6 +68,20 @@ function nowOf(clock: StateClock): Now {
   return { clockMs: clock.clockMs, unixMs: toUnixMs(clock, clock.clockMs) };
 }
 
+function advanceClock(
+  transaction: DataTransaction,
+  request: DataMaintenance,
+  featureLevel: number,
+): StateClock {
+  const old = readClock(transaction);
+  const clock = nextClock(old, request, maintenanceRulesAt(featureLevel).correctsDate);
+  moveClock(transaction, transaction, clock.clockMs, clock.clockOffsetMs);
+  if (clock.clockOffsetMs !== old.clockOffsetMs && featureLevel >= release03Level) {
+    noteDateCorrection(transaction, nowOf({ ...old, clockMs: clock.clockMs }));
+  }
+  return clock;
+}
+
 /** Release 0.2 knows no tables, so its entries read nothing of them. */
 function runTableJobs(
   transaction: DataTransaction,
@@ -103,12 +117,11 @@ export function maintainData(
   if (term !== position.term) {
     return { kind: "dataMaintenance", revision: data.revision, ...entry, ...nothing };
   }
-  const { correctsDate, sweep, bytesLeft } = maintenanceRulesAt(features.value);
+  const { sweep, bytesLeft } = maintenanceRulesAt(features.value);
   const { value } = transactInParts(
     data,
     (transaction, parts) => {
-      const clock = nextClock(readClock(transaction), request, correctsDate);
-      moveClock(transaction, transaction, clock.clockMs, clock.clockOffsetMs);
+      const clock = advanceClock(transaction, request, features.value);
       const keySpace = new KeySpace(transaction, transaction);
       let isComplete = true;
       const part = <T>(run: () => T, otherwise: T): T => {

@@ -9,6 +9,7 @@ import {
   readCounts,
   type RecordKind,
   recoveryWindowOf,
+  reservedBytesOf,
 } from "../../../src/state/tables/index.ts";
 import { chosenSeed } from "../../support/seed.ts";
 import { dayMs, definitionOf, HistoryWorld, hourMs } from "./history-world.ts";
@@ -222,6 +223,42 @@ describe("a copy", () => {
     expect(world.restore(backup, "target")).toHaveProperty("occupant");
   });
 
+  test("reserves what it has yet to store, and is refused if others have the room", () => {
+    const world = new World(0);
+    const flags = { L: Array.from({ length: 100 }, () => ({ BOOL: false })) };
+    for (let id = 0; id < 1_000; id++) {
+      world.write(tableName, `${id}`, "its JSON is seven times its size", { flags });
+    }
+    const { storedBytes } = readCounts(world.store, world.table(tableName).id);
+    const command = { kind: "createBackup", tableName, name: "nightly" } as const;
+    const backUp = () => world.apply({ ...command, roomBytes: 1.5 * storedBytes });
+    const startBytes = world.store.liveBytes;
+    backUp();
+    expect(backUp).toThrow("no room");
+    do {
+      const claimedBytes = world.store.liveBytes - startBytes + reservedBytesOf(world.store);
+      expect(claimedBytes / storedBytes).toBeGreaterThan(0.97);
+      expect(claimedBytes / storedBytes).toBeLessThan(1.01);
+    } while (world.step());
+    expect(reservedBytesOf(world.store)).toBe(0);
+  });
+
+  test("of a table that was emptied since goes by its size at that time", () => {
+    const world = new World(1_000);
+    world.setRecovery(true);
+    const [unixMs, texts] = [world.now.unixMs, world.texts(tableName)];
+    const { id: tableId } = world.table(tableName);
+    const { storedBytes } = readCounts(world.store, tableId);
+    world.clockMs++;
+    texts.forEach((_, id) => world.write(tableName, id));
+    const target = definitionOf("target");
+    const command = { kind: "restoreToTime", tableName, tableId, unixMs, target } as const;
+    expect(() => world.apply({ ...command, roomBytes: storedBytes })).toThrow("no room");
+    world.apply(command);
+    Array.from({ length: 20 }, () => world.step());
+    world.expectTable("target", texts);
+  });
+
   test("is refused while fifty are under way", () => {
     const world = new World(300);
     Array.from({ length: 50 }, () => world.backUp());
@@ -232,7 +269,7 @@ describe("a copy", () => {
 
 describe("the history", () => {
   const earliestOf = (world: World) =>
-    recoveryWindowOf(world.store, world.table(tableName).id, world.now.unixMs)?.earliestUnixMs ?? 0;
+    recoveryWindowOf(world.store, world.table(tableName).id, world.now)?.earliestUnixMs ?? 0;
 
   test("is trimmed after the period, and a longer period does not bring it back", () => {
     const world = new World(1);
@@ -279,13 +316,55 @@ describe("the history", () => {
     world.expectTable("target", new Map([["0", "not recorded"]]));
   });
 
+  test.each([-400 * dayMs, -hourMs / 2, hourMs / 2, 400 * dayMs])(
+    "is exact before and after the date was corrected by %d ms",
+    (byMs) => {
+      const world = new World(1);
+      world.setRecovery(true);
+      const moments: [number, Texts][] = [];
+      const pass = (): void => {
+        world.settle(60_000);
+        moments.push([world.now.unixMs, world.texts(tableName)]);
+        world.settle(60_000);
+        world.write(tableName, "0", `${moments.length}`);
+      };
+      for (const correctionMs of [byMs, -byMs, 0]) {
+        pass();
+        pass();
+        world.clockMs++;
+        world.correctDate(correctionMs);
+      }
+      world.settle(60_000);
+      moments.forEach(([unixMs], at) => world.restoreTo(unixMs, `at${at}`));
+      moments.forEach(([, texts], at) => world.expectTable(`at${at}`, texts));
+    },
+  );
+
+  test("takes a date that came twice for the later one, and one that was skipped for the jump", () => {
+    const world = new World(1);
+    world.setRecovery(true);
+    const unixMs = world.now.unixMs + hourMs / 2;
+    world.clockMs += hourMs;
+    world.write(tableName, "0", "second");
+    world.clockMs++;
+    world.correctDate(-hourMs);
+    world.clockMs += hourMs;
+    world.correctDate(dayMs);
+    world.write(tableName, "0", "third");
+    world.restoreTo(unixMs, "twice");
+    world.restoreTo(world.now.unixMs - hourMs, "skipped");
+    world.expectTable("twice", new Map([["0", "second"]]));
+    world.expectTable("skipped", new Map([["0", "second"]]));
+    expect(world.restoreTo(world.now.unixMs + hourMs, "future")).toHaveProperty("missedWindow");
+  });
+
   test("keeps its order when the date is set back", () => {
     const world = new World(1);
     world.setRecovery(true);
     world.clockMs += hourMs;
     const unixMs = world.now.unixMs - 1;
     world.write(tableName, "0", "second");
-    world.dateOffsetMs -= hourMs / 2;
+    world.correctDate(-hourMs / 2);
     world.write(tableName, "0", "third");
     world.restoreTo(undefined, "latest");
     world.restoreTo(unixMs, "earlier");

@@ -12,6 +12,7 @@ import {
   type Item,
   itemKeyOf,
   ItemWriter,
+  noteDateCorrection,
   type Now,
   prefixOf,
   rangeOfPrefix,
@@ -58,6 +59,11 @@ export class HistoryWorld {
 
   get now(): Now {
     return { clockMs: this.clockMs, unixMs: this.clockMs + this.dateOffsetMs };
+  }
+
+  correctDate(byMs: number): void {
+    this.store.transact((transaction) => noteDateCorrection(transaction, this.now));
+    this.dateOffsetMs += byMs;
   }
 
   table(name: string): TableSchema {

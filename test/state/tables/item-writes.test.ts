@@ -153,7 +153,7 @@ function randomWrite(rng: SeededRng): ItemWrite {
 
 function expectCounts(world: World, index?: SecondaryIndex): void {
   const items = world.items(index);
-  expect(readCounts(world.store, orders.id, index?.id)).toEqual({
+  expect(readCounts(world.store, orders.id, index?.id)).toMatchObject({
     itemCount: items.length,
     sizeBytes: sumOf(items, ({ sizeBytes }) => sizeBytes),
   });

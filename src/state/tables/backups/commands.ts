@@ -3,8 +3,14 @@
 
 import { findTable, findTableById, nextId } from "../catalog/catalog.ts";
 import { createTable, type TableDefinition } from "../catalog/create-table.ts";
-import { type RestoreSummary, statusOf, type TableSchema } from "../catalog/schema.ts";
+import {
+  type IndexDefinition,
+  type RestoreSummary,
+  statusOf,
+  type TableSchema,
+} from "../catalog/schema.ts";
 import { reportTable, type TableReport } from "../catalog/table-report.ts";
+import type { Counts } from "../items/counts.ts";
 import { scheduleDrop } from "../maintenance/drop-records.ts";
 import { itemsInStep } from "../maintenance/item-batches.ts";
 import type { Now, TableTransaction } from "../maintenance/job.ts";
@@ -12,9 +18,11 @@ import { TableError } from "../table-error.ts";
 import { type Backup, backupIdOf, backups, type TableImage } from "./backups.ts";
 import { type Copy, isBeingCopied } from "./copies.ts";
 import { beginCopy } from "./copy-items.ts";
+import { countsAt } from "./history.ts";
 import {
   enableRecovery,
   endRecovery,
+  historyEndOf,
   historyPositionOf,
   type RecoveryWindow,
   recoveryWindowOf,
@@ -63,9 +71,15 @@ export interface BackupResults {
 
 export type BackupCommandKind = keyof Requests;
 
-/** `tableName` is that of the source. */
+interface CommonMembers {
+  /** That of the source. */
+  readonly tableName: string;
+  /** What the proposing member had left of its quota; undefined without one. */
+  readonly roomBytes?: number | undefined;
+}
+
 export type BackupCommand<Kind extends BackupCommandKind = BackupCommandKind> = {
-  [K in Kind]: { readonly kind: K; readonly tableName: string } & Requests[K];
+  [K in Kind]: { readonly kind: K } & CommonMembers & Requests[K];
 }[Kind];
 
 type Apply<Kind extends BackupCommandKind> = (
@@ -74,8 +88,18 @@ type Apply<Kind extends BackupCommandKind> = (
   now: Now,
 ) => BackupResults[Kind];
 
-/** A client whose clock is ahead by no more than this can restore to what is now for it. */
-export const clockSkewMsMax = 1_000;
+/** For a copy of items of these counts, with these of the table's indexes. */
+function sizesOfCopy(
+  image: TableImage,
+  indexes: readonly IndexDefinition[],
+  counts: Counts,
+): Pick<Copy, "pageItems" | "itemsLeft" | "reservedBytes"> {
+  return {
+    pageItems: itemsInStep(counts),
+    itemsLeft: counts.itemCount,
+    reservedBytes: copiedBytesOf(image, indexes, counts),
+  };
+}
 
 /** One that is being restored has only a part of its items. */
 function completeTable(transaction: TableTransaction, name: string): TableSchema {
@@ -95,7 +119,8 @@ function completeBackup(transaction: TableTransaction, name: BackupArn): Backup 
   return backup;
 }
 
-const createBackup: Apply<"createBackup"> = (transaction, { tableName, name }, now) => {
+const createBackup: Apply<"createBackup"> = (transaction, command, now) => {
+  const { tableName, name, roomBytes } = command;
   const image = imageOf(transaction, completeTable(transaction, tableName));
   const id = nextId(transaction);
   const backupName = { tableName, backupId: backupIdOf(id, now.unixMs) };
@@ -111,12 +136,11 @@ const createBackup: Apply<"createBackup"> = (transaction, { tableName, name }, n
   const copy: Copy = {
     sourceId: image.table.id,
     targetId: id,
-    position: historyPositionOf(transaction, image.table.id),
+    position: historyEndOf(transaction, image.table.id),
     backup: backupName,
-    pageItems: itemsInStep(image.counts),
-    storedBytes: copiedBytesOf(image, []),
+    ...sizesOfCopy(image, [], image.counts),
   };
-  beginCopy(transaction, copy, now);
+  beginCopy(transaction, copy, roomBytes, now);
   return backups.find(transaction, backupName) ?? backup;
 };
 
@@ -140,7 +164,7 @@ const updateRecovery: Apply<"updateRecovery"> = (transaction, command, now) => {
   } else {
     endRecovery(transaction, id, now);
   }
-  return recoveryWindowOf(transaction, id, now.unixMs);
+  return recoveryWindowOf(transaction, id, now);
 };
 
 interface RestoreSource extends Pick<Copy, "sourceId" | "position"> {
@@ -152,7 +176,7 @@ interface RestoreSource extends Pick<Copy, "sourceId" | "position"> {
 function beginRestore(
   transaction: TableTransaction,
   { sourceId, position, image, summary }: RestoreSource,
-  target: TableDefinition,
+  { target, roomBytes }: BackupCommand<"restoreBackup" | "restoreToTime">,
   now: Now,
 ): TableReport | TargetInUse {
   const existing = findTable(transaction, target.name);
@@ -165,9 +189,9 @@ function beginRestore(
   const restore = { ...summary, isInProgress: true };
   const table = createTable(transaction, { ...target, restore }, now);
   const report = reportTable(transaction, table);
-  const pageItems = itemsInStep(image.counts);
-  const storedBytes = copiedBytesOf(image, target.indexes);
-  beginCopy(transaction, { sourceId, targetId: table.id, position, pageItems, storedBytes }, now);
+  const counts = position ? countsAt(transaction, sourceId, position) : image.counts;
+  const sizes = sizesOfCopy(image, target.indexes, counts);
+  beginCopy(transaction, { sourceId, targetId: table.id, position, ...sizes }, roomBytes, now);
   return report;
 }
 
@@ -176,7 +200,7 @@ const restoreBackup: Apply<"restoreBackup"> = (transaction, command, now) => {
   const { id, tableName, backupId, createdUnixMs } = backup;
   const summary = { sourceTableName: tableName, sourceBackupId: backupId, unixMs: createdUnixMs };
   const source = { sourceId: id, image: backup, summary };
-  const result = beginRestore(transaction, source, command.target, now);
+  const result = beginRestore(transaction, source, command, now);
   if ("table" in result) {
     backups.put(transaction, { ...backup, restoredTableId: result.table.id });
   }
@@ -184,27 +208,31 @@ const restoreBackup: Apply<"restoreBackup"> = (transaction, command, now) => {
 };
 
 const restoreToTime: Apply<"restoreToTime"> = (transaction, command, now) => {
-  const { tableName, tableId, unixMs, target } = command;
+  const { tableName, tableId, unixMs } = command;
   const table = sourceTable(transaction, tableName);
   if (table.id !== tableId) {
     throw tableNotFound(tableName);
   }
-  const window = recoveryWindowOf(transaction, tableId, now.unixMs);
+  const window = recoveryWindowOf(transaction, tableId, now);
   if (window === undefined) {
     const message = `Point in time recovery is not enabled for table '${tableName}'`;
     throw new TableError("PointInTimeRecoveryUnavailableException", message);
   }
-  const lastMs = Math.max(window.latestUnixMs, now.unixMs + clockSkewMsMax);
-  if (unixMs !== undefined && (unixMs < window.earliestUnixMs || unixMs > lastMs)) {
-    return { unixMs, missedWindow: window };
+  let position = historyEndOf(transaction, tableId);
+  if (unixMs !== undefined) {
+    const found = historyPositionOf(transaction, tableId, unixMs, now);
+    if (found === undefined || unixMs < window.earliestUnixMs) {
+      return { unixMs, missedWindow: window };
+    }
+    position = found;
   }
   const source = {
     sourceId: tableId,
-    position: historyPositionOf(transaction, tableId, unixMs),
+    position,
     image: imageOf(transaction, table),
     summary: { sourceTableName: tableName, unixMs: unixMs ?? window.latestUnixMs },
   };
-  return beginRestore(transaction, source, target, now);
+  return beginRestore(transaction, source, command, now);
 };
 
 const commands: { readonly [Kind in BackupCommandKind]: Apply<Kind> } = {

@@ -7,6 +7,8 @@ import type { Position } from "../changes/change-log.ts";
 import { putJson, readJson } from "../changes/table-resources.ts";
 import { rangeOfPrefix, recordKey } from "../items/records.ts";
 import type { TableTransaction } from "../maintenance/job.ts";
+import { TableError } from "../table-error.ts";
+import { sumOf } from "../values/index.ts";
 import type { BackupName } from "./backups.ts";
 
 export interface Copy {
@@ -19,8 +21,19 @@ export interface Copy {
   readonly backup?: BackupName | undefined;
   /** Items that a step lists. */
   readonly pageItems: number;
-  /** An estimate of what the target will take. */
-  readonly storedBytes: number;
+  readonly itemsLeft: number;
+  /** What these will take. Nothing else gets that part of the quota: no copy stops half way. */
+  readonly reservedBytes: number;
+}
+
+/** Refuses a copy that does not fit into the quota beside those that are under way. */
+export class NoRoomForCopy extends TableError {
+  readonly neededBytes: number;
+
+  constructor(neededBytes: number) {
+    super("LimitExceededException", `The quota has no room for a copy of ${neededBytes} bytes`);
+    this.neededBytes = neededBytes;
+  }
 }
 
 /** @limit dynamodb: Backups and restores that are under way. Another is refused. */
@@ -30,6 +43,11 @@ export const copiesMax = 50;
 export function listCopies(reader: DataReader, sourceId?: number): Copy[] {
   const { start, end } = rangeOfPrefix(recordKey("copy", sourceId === undefined ? [] : [sourceId]));
   return reader.rows(start, end, copiesMax, false).map(({ value }) => readJson<Copy>(value));
+}
+
+/** What the copies that are under way have yet to store. */
+export function reservedBytesOf(reader: DataReader): number {
+  return sumOf(listCopies(reader), ({ reservedBytes }) => reservedBytes);
 }
 
 export function isBeingCopied(reader: DataReader, sourceId: number): boolean {

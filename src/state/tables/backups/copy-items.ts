@@ -12,7 +12,15 @@ import { type JobStep, type Now, stepBytesMax, type TableTransaction } from "../
 import { TableError } from "../table-error.ts";
 import { fromBase64, StoredItem, toBase64 } from "../values/index.ts";
 import { backupItemKeyOf, type BackupName, backups, itemsOfBackup } from "./backups.ts";
-import { type Copy, copiesMax, listCopies, putCopy, removeCopy } from "./copies.ts";
+import {
+  type Copy,
+  copiesMax,
+  listCopies,
+  NoRoomForCopy,
+  putCopy,
+  removeCopy,
+  reservedBytesOf,
+} from "./copies.ts";
 import { tableAt } from "./history.ts";
 import { reviewHistory } from "./recovery.ts";
 
@@ -75,13 +83,21 @@ function tableTarget(transaction: TableTransaction, id: number, now: Now): ItemT
   );
 }
 
-/** Returns how far it has come; undefined when it is complete. */
+/** With what is left of it. */
+function afterItems(copy: Copy, copiedCount: number): Copy {
+  const itemsLeft = Math.max(0, copy.itemsLeft - copiedCount);
+  const reservedBytes = Math.ceil((copy.reservedBytes * itemsLeft) / Math.max(1, copy.itemsLeft));
+  return { ...copy, itemsLeft, reservedBytes };
+}
+
+/** Returns how far it has come, and stores the copy. Undefined when it is complete. */
 function takeStep(
   transaction: TableTransaction,
-  { sourceId, targetId, position, backup, pageItems }: Copy,
+  copy: Copy,
   after: Uint8Array | undefined,
   now: Now,
 ): Progress | undefined {
+  const { sourceId, targetId, position, backup, pageItems } = copy;
   const source = position
     ? tableAt(transaction, sourceId, position)
     : itemsOfBackup(transaction, sourceId);
@@ -91,30 +107,44 @@ function takeStep(
   const fanOut = target?.fanOut ?? 1;
   const { suffixes, isLast } = source.list(after, Math.ceil(pageItems / fanOut));
   let count = 0;
+  let copiedCount = 0;
   for (let bytes = 0; count < suffixes.length && bytes < stepBytesMax; count++) {
     const suffix = suffixes[count] as Uint8Array;
     const record = source.read(suffix);
     if (record !== undefined) {
       target?.write(suffix, record);
       bytes += record.length * fanOut;
+      copiedCount++;
     }
   }
   const isComplete = isLast && count === suffixes.length;
   target?.endStep(isComplete);
-  return isComplete ? undefined : { sourceId, after: toBase64(suffixes[count - 1] as Uint8Array) };
+  if (isComplete) {
+    return undefined;
+  }
+  putCopy(transaction, afterItems(copy, copiedCount));
+  return { sourceId, after: toBase64(suffixes[count - 1] as Uint8Array) };
 }
 
 /** Its target is in the store already. Throws TableError. */
-export function beginCopy(transaction: TableTransaction, copy: Copy, now: Now): void {
+export function beginCopy(
+  transaction: TableTransaction,
+  copy: Copy,
+  roomBytes: number | undefined,
+  now: Now,
+): void {
+  if (roomBytes !== undefined && reservedBytesOf(transaction) + copy.reservedBytes >= roomBytes) {
+    throw new NoRoomForCopy(copy.reservedBytes);
+  }
+  const runningCount = listCopies(transaction).length;
   const progress = takeStep(transaction, copy, undefined, now);
   if (progress === undefined) {
     return;
   }
-  if (listCopies(transaction).length >= copiesMax) {
+  if (runningCount >= copiesMax) {
     const message = `Subscriber limit exceeded: Only ${copiesMax} backups and restores can run at once`;
     throw new TableError("LimitExceededException", message);
   }
-  putCopy(transaction, copy);
   scheduleJob(transaction, "copyItems", copy.targetId, now.clockMs, progress);
   if (copy.position !== undefined) {
     reviewHistory(transaction, copy.sourceId, now);

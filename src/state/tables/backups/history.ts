@@ -3,9 +3,18 @@
 //
 // An item at a position is its first before-image from there on, or without one what it is now.
 // Before-images lie by item and position. A log of the changed keys gives out the positions, and
-// tells which images are the oldest.
+// tells which images are the oldest and how large the table was.
 
-import { compareBytes, emptyBytes, equalBytes, noLease, partOf } from "../../../base/index.ts";
+import {
+  ByteReader,
+  compareBytes,
+  concatBytes,
+  emptyBytes,
+  equalBytes,
+  noLease,
+  partOf,
+  varints,
+} from "../../../base/index.ts";
 import type { DataReader } from "../../mvcc/contract.ts";
 import {
   ChangeLog,
@@ -14,6 +23,7 @@ import {
   positionBytes,
   positionOfKey,
 } from "../changes/change-log.ts";
+import { type Counts, readCounts } from "../items/counts.ts";
 import { prefixOf, suffixOf } from "../items/keys.ts";
 import { rangeOfPrefix, recordKey } from "../items/records.ts";
 import type { TableTransaction } from "../maintenance/job.ts";
@@ -31,16 +41,29 @@ function imageKeyOf(tableId: number, suffix: Uint8Array, position: Position): Ui
   return recordKey("beforeImage", [tableId], [suffix, encodePosition(position)]);
 }
 
+function decodeEntry(entry: Uint8Array): { readonly counts: Counts; readonly suffix: Uint8Array } {
+  const reader = new ByteReader(entry);
+  const counts = {
+    itemCount: reader.varint(),
+    sizeBytes: reader.varint(),
+    storedBytes: reader.varint(),
+  };
+  return { counts, suffix: reader.rest };
+}
+
 /** The image of an item that did not exist is empty. */
 export function keepBeforeImage(
   transaction: TableTransaction,
   tableId: number,
   itemKey: Uint8Array,
   before: StoredItem | undefined,
-  unixMs: number,
+  clockMs: number,
 ): void {
   const suffix = suffixOf(itemKey);
-  const position = historyLogOf(tableId).append(transaction, suffix, unixMs);
+  // Those from before this transaction, which no restore divides.
+  const { itemCount, sizeBytes, storedBytes } = readCounts(transaction, tableId);
+  const entry = concatBytes([varints(itemCount, sizeBytes, storedBytes), suffix]);
+  const position = historyLogOf(tableId).append(transaction, entry, clockMs);
   transaction.put(imageKeyOf(tableId, suffix, position), before?.record ?? emptyBytes, noLease);
 }
 
@@ -51,9 +74,18 @@ export function trimBeforeImages(
   before: Position,
 ): Position | undefined {
   return historyLogOf(tableId).trim(transaction, before, (key) => {
-    const suffix = transaction.value(key) ?? emptyBytes;
-    transaction.delete(imageKeyOf(tableId, suffix, positionOfKey(key)), false);
+    const entry = transaction.value(key);
+    // A dry run may have missed it.
+    if (entry !== undefined) {
+      transaction.delete(imageKeyOf(tableId, decodeEntry(entry).suffix, positionOfKey(key)), false);
+    }
   });
+}
+
+/** The counts of a table as they were at a position of its history. */
+export function countsAt(reader: DataReader, tableId: number, position: Position): Counts {
+  const [next] = historyLogOf(tableId).entries(reader, position, 1, Number.POSITIVE_INFINITY);
+  return next === undefined ? readCounts(reader, tableId) : decodeEntry(next.value).counts;
 }
 
 /** The items of a table as they were at a position of its history. */

@@ -10,8 +10,8 @@ export {
   type BackupCommandKind,
   backupCommandKinds,
   type BackupResults,
-  clockSkewMsMax,
 } from "./commands.ts";
-export { listCopies } from "./copies.ts";
-export { recoveryDaysMax, type RecoveryWindow, recoveryWindowOf } from "./recovery.ts";
-export { type BackupArn, copiedBytesOf, existingBackup, imageOf, sourceTable } from "./sources.ts";
+export { NoRoomForCopy, reservedBytesOf } from "./copies.ts";
+export { clockSkewMsMax, noteDateCorrection, recoveryDaysMax } from "./dates.ts";
+export { type RecoveryWindow, recoveryWindowOf } from "./recovery.ts";
+export { type BackupArn, existingBackup, sourceTable } from "./sources.ts";

@@ -7,20 +7,22 @@ import {
   comparePositions,
   earlierOf,
   laterOf,
-  nextTrim,
   type Position,
   positionAt,
+  trimDelayMs,
 } from "../changes/change-log.ts";
 import { putJson, readJson } from "../changes/table-resources.ts";
 import { recordKey } from "../items/records.ts";
 import { scheduleJob } from "../maintenance/job-queue.ts";
 import type { JobStep, Now, TableTransaction } from "../maintenance/job.ts";
 import { isBeingCopied, listCopies } from "./copies.ts";
+import { clockTimeOf, dayMs, earliestDateSince, readEpochs, recoveryDaysMax } from "./dates.ts";
 import { historyLogOf, trimBeforeImages } from "./history.ts";
 
 interface Recovery {
   readonly periodDays: number;
-  readonly enabledUnixMs: number;
+  /** By the monotonic clock. */
+  readonly enabledMs: number;
   /** Where the history was then. Before that it may have gaps. */
   readonly since: Position;
 }
@@ -32,47 +34,67 @@ export interface RecoveryWindow {
   readonly latestUnixMs: number;
 }
 
-/** @limit dynamodb: Days of point-in-time recovery, and their default. More are refused. */
-export const recoveryDaysMax = 35;
-const dayMs = 24 * 60 * 60 * 1000;
 /** As at AWS, the latest restorable time of a table at rest is so far behind the present. */
 const latestLagMs = 5 * 60 * 1000;
+const secondMs = 1000;
 
 function findRecovery(reader: DataReader, tableId: number): Recovery | undefined {
   const record = reader.value(recordKey("recovery", [tableId]));
   return record && readJson<Recovery>(record);
 }
 
+/** From which time of the clock on the history is kept. */
+function keptSinceMs({ periodDays, since }: Recovery, horizon: Position, now: Now): number {
+  // What was trimmed is gone, also if the period was raised since.
+  const trimmedMs = comparePositions(horizon, since) > 0 ? horizon.timeMs : -Infinity;
+  return Math.max(trimmedMs, now.clockMs - periodDays * dayMs);
+}
+
 /** Undefined while recovery is disabled. */
 export function recoveryWindowOf(
   reader: DataReader,
   tableId: number,
-  unixMs: number,
+  now: Now,
 ): RecoveryWindow | undefined {
   const recovery = findRecovery(reader, tableId);
   if (recovery === undefined) {
     return undefined;
   }
-  const { periodDays, enabledUnixMs, since } = recovery;
   const { horizon, end } = historyLogOf(tableId).bounds(reader);
-  // What was trimmed is gone, also if the period was raised or the date set back since.
-  const trimmedMs = comparePositions(horizon, since) > 0 ? horizon.unixMs : 0;
-  const keptMs = Math.max(trimmedMs, unixMs - periodDays * dayMs);
+  const epochs = readEpochs(reader, now);
+  const enabledUnixMs = earliestDateSince(epochs, recovery.enabledMs);
+  const keptUnixMs = earliestDateSince(epochs, keptSinceMs(recovery, horizon, now));
   // AWS gives a whole second.
   const earliestUnixMs =
-    1000 * Math.max(Math.floor(enabledUnixMs / 1000), Math.ceil(keptMs / 1000));
-  const latestUnixMs = Math.max(earliestUnixMs, end.unixMs, unixMs - latestLagMs);
-  return { periodDays, earliestUnixMs, latestUnixMs };
+    secondMs * Math.max(Math.floor(enabledUnixMs / secondMs), Math.ceil(keptUnixMs / secondMs));
+  const [{ firstMs, offsetMs }] = epochs;
+  const latestMs = Math.max(end.timeMs, firstMs, now.clockMs - latestLagMs);
+  const latestUnixMs = Math.max(earliestUnixMs, latestMs + offsetMs);
+  return { periodDays: recovery.periodDays, earliestUnixMs, latestUnixMs };
 }
 
-/** Behind the changes of that time, which is within the window; without one behind all so far. */
-export function historyPositionOf(reader: DataReader, tableId: number, unixMs?: number): Position {
-  const { end } = historyLogOf(tableId).bounds(reader);
-  if (unixMs === undefined) {
-    return end;
+/** Behind all changes so far. */
+export function historyEndOf(reader: DataReader, tableId: number): Position {
+  return historyLogOf(tableId).bounds(reader).end;
+}
+
+/** Behind the changes up to that date. Undefined unless recovery has the table as it was then. */
+export function historyPositionOf(
+  reader: DataReader,
+  tableId: number,
+  unixMs: number,
+  now: Now,
+): Position | undefined {
+  const recovery = findRecovery(reader, tableId);
+  const clockMs = clockTimeOf(readEpochs(reader, now), unixMs);
+  if (recovery === undefined || clockMs === undefined) {
+    return undefined;
   }
-  const since = findRecovery(reader, tableId)?.since ?? end;
-  return laterOf(since, earlierOf(end, positionAt(unixMs + 1)));
+  const { horizon, end } = historyLogOf(tableId).bounds(reader);
+  const firstMs = Math.max(keptSinceMs(recovery, horizon, now), recovery.enabledMs - secondMs);
+  return clockMs < firstMs
+    ? undefined
+    : laterOf(recovery.since, earlierOf(end, positionAt(clockMs + 1)));
 }
 
 /** Must be called whenever the recovery of a table has changed, or the copies that read it. */
@@ -95,8 +117,8 @@ export function enableRecovery(
 ): void {
   const old = findRecovery(transaction, tableId) ?? {
     periodDays: recoveryDaysMax,
-    enabledUnixMs: now.unixMs,
-    since: historyPositionOf(transaction, tableId),
+    enabledMs: now.clockMs,
+    since: historyEndOf(transaction, tableId),
   };
   const recovery: Recovery = { ...old, periodDays: periodDays ?? old.periodDays };
   putJson(transaction, recordKey("recovery", [tableId]), recovery);
@@ -117,12 +139,12 @@ export const trimHistory: JobStep = (transaction, { id }, now) => {
   const copies = listCopies(transaction, id);
   const periodMs = (recovery?.periodDays ?? 0) * dayMs;
   const { end } = log.bounds(transaction);
-  const needed = recovery ? laterOf(recovery.since, positionAt(now.unixMs - periodMs)) : end;
+  const needed = recovery ? laterOf(recovery.since, positionAt(now.clockMs - periodMs)) : end;
   const before = copies.reduce((least, { position = end }) => earlierOf(least, position), needed);
   const oldest = trimBeforeImages(transaction, id, before);
   if (oldest === undefined && recovery === undefined && copies.length === 0) {
     log.remove(transaction);
     return undefined;
   }
-  return nextTrim(oldest, before, periodMs, now);
+  return { dueMs: now.clockMs + trimDelayMs(oldest, before, periodMs, now.clockMs) };
 };

@@ -13,9 +13,6 @@ export interface BackupArn extends BackupName {
   readonly arn: string;
 }
 
-/** About what the key of a record and JSON add to the size that AWS counts. */
-const itemOverheadBytes = 64;
-
 export function tableNotFound(name: string): TableError {
   return new TableError("TableNotFoundException", `Table not found: ${name}`);
 }
@@ -43,11 +40,19 @@ export function imageOf(reader: DataReader, table: TableSchema): TableImage {
   return { table, counts, indexCounts: Object.fromEntries(indexCounts) };
 }
 
-/** An estimate, for a copy that has these of the table's indexes. */
-export function copiedBytesOf(image: TableImage, indexes: readonly IndexDefinition[]): number {
-  const bytesOf = (counts: Counts | undefined): number =>
-    counts === undefined ? 0 : counts.sizeBytes + counts.itemCount * itemOverheadBytes;
+/**
+ * What a copy will take that has these of the table's indexes, and items of these counts. Where
+ * they are of another time, an index is taken to have had the same share of the table then.
+ */
+export function copiedBytesOf(
+  image: TableImage,
+  indexes: readonly IndexDefinition[],
+  { storedBytes }: Counts,
+): number {
+  const tableBytes = image.counts.storedBytes;
+  const shareOf = (id: number): number =>
+    tableBytes === 0 ? 1 : (image.indexCounts[id]?.storedBytes ?? 0) / tableBytes;
   return allIndexesOf(image.table)
     .filter(({ name }) => indexes.some((index) => index.name === name))
-    .reduce((sum, { id }) => sum + bytesOf(image.indexCounts[id]), bytesOf(image.counts));
+    .reduce((sum, { id }) => sum + Math.ceil(storedBytes * shareOf(id)), storedBytes);
 }

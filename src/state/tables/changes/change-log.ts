@@ -13,16 +13,12 @@ import {
 } from "../../../base/index.ts";
 import type { DataReader, ValueRow } from "../../mvcc/contract.ts";
 import { rangeOfPrefix } from "../items/records.ts";
-import {
-  type NextStep,
-  type Now,
-  stepRecordsMax,
-  type TableTransaction,
-} from "../maintenance/job.ts";
+import { stepRecordsMax, type TableTransaction } from "../maintenance/job.ts";
 
 /** Of an entry, or of the moment just before it. Neither part ever falls within a log. */
 export interface Position {
-  readonly unixMs: number;
+  /** Unix time in a stream, and by the monotonic clock in a history. */
+  readonly timeMs: number;
   /** Entries count from 1, so 0 is before all entries of a millisecond. */
   readonly sequence: number;
 }
@@ -36,13 +32,13 @@ export interface LogBounds {
 
 export const positionBytes = 16;
 /** Before all entries of any log. */
-export const origin: Position = { unixMs: 0, sequence: 0 };
+export const origin: Position = { timeMs: 0, sequence: 0 };
 
 /** Entries that are due wait so long for company. */
 const trimIntervalMs = 60_000;
 
 export function comparePositions(a: Position, b: Position): number {
-  return a.unixMs - b.unixMs || a.sequence - b.sequence;
+  return a.timeMs - b.timeMs || a.sequence - b.sequence;
 }
 
 export function earlierOf(a: Position, b: Position): Position {
@@ -54,25 +50,25 @@ export function laterOf(a: Position, b: Position): Position {
 }
 
 /** Before the entries of this time, and behind all earlier ones. */
-export function positionAt(unixMs: number): Position {
-  return { unixMs: Math.max(0, unixMs), sequence: 0 };
+export function positionAt(timeMs: number): Position {
+  return { timeMs: Math.max(0, timeMs), sequence: 0 };
 }
 
-export function positionAfter({ unixMs, sequence }: Position): Position {
-  return { unixMs, sequence: sequence + 1 };
+export function positionAfter({ timeMs, sequence }: Position): Position {
+  return { timeMs, sequence: sequence + 1 };
 }
 
 /** The bytes sort as the positions do. */
-export function encodePosition({ unixMs, sequence }: Position): Uint8Array {
+export function encodePosition({ timeMs, sequence }: Position): Uint8Array {
   const bytes = new Uint8Array(positionBytes);
-  writeU64(bytes, 0, unixMs);
+  writeU64(bytes, 0, timeMs);
   writeU64(bytes, 8, sequence);
   return bytes;
 }
 
 /** Of a key that ends with a position. */
 export function positionOfKey(key: Uint8Array): Position {
-  return { unixMs: readU64(key, key.length - 16), sequence: readU64(key, key.length - 8) };
+  return { timeMs: readU64(key, key.length - 16), sequence: readU64(key, key.length - 8) };
 }
 
 export class ChangeLog {
@@ -84,13 +80,13 @@ export class ChangeLog {
 
   bounds(reader: DataReader): LogBounds {
     const record = reader.value(this.#prefix);
-    const [endMs = 0, endSequence = 1, unixMs = 0, sequence = 0] =
+    const [endMs = 0, endSequence = 1, timeMs = 0, sequence = 0] =
       record === undefined ? [] : readVarints(record);
-    return { horizon: { unixMs, sequence }, end: { unixMs: endMs, sequence: endSequence } };
+    return { horizon: { timeMs, sequence }, end: { timeMs: endMs, sequence: endSequence } };
   }
 
   #putBounds(transaction: TableTransaction, horizon: Position, end: Position): void {
-    const record = varints(end.unixMs, end.sequence, horizon.unixMs, horizon.sequence);
+    const record = varints(end.timeMs, end.sequence, horizon.timeMs, horizon.sequence);
     transaction.put(this.#prefix, record, noLease);
   }
 
@@ -99,14 +95,14 @@ export class ChangeLog {
   }
 
   /** No entry will be older. A log need not be begun. */
-  begin(transaction: TableTransaction, unixMs: number): void {
-    this.#putBounds(transaction, origin, { unixMs, sequence: 1 });
+  begin(transaction: TableTransaction, timeMs: number): void {
+    this.#putBounds(transaction, origin, { timeMs, sequence: 1 });
   }
 
-  /** If the date was set back, the entry gets the time of the one before it. */
-  append(transaction: TableTransaction, value: Uint8Array, unixMs: number): Position {
+  /** If the time has gone back, the entry gets the time of the one before it. */
+  append(transaction: TableTransaction, value: Uint8Array, timeMs: number): Position {
     const { horizon, end } = this.bounds(transaction);
-    const position = { unixMs: Math.max(unixMs, end.unixMs), sequence: end.sequence };
+    const position = { timeMs: Math.max(timeMs, end.timeMs), sequence: end.sequence };
     transaction.put(this.#keyOf(position), value, noLease);
     this.#putBounds(transaction, horizon, positionAfter(position));
     return position;
@@ -157,18 +153,18 @@ export class ChangeLog {
 }
 
 /**
- * When to trim again, given what `trim` was asked for and has left. Writes schedule nothing: no
- * entry can be due before the one that is the oldest now, or before one that is written now.
+ * How long to wait before trimming again, given what `trim` was asked for and has left. Writes
+ * schedule nothing: no entry can be due before the oldest one, or before one that is written now.
  */
-export function nextTrim(
+export function trimDelayMs(
   oldest: Position | undefined,
   before: Position,
   retentionMs: number,
-  now: Now,
-): NextStep {
+  nowMs: number,
+): number {
   if (oldest !== undefined && comparePositions(oldest, before) < 0) {
-    return { dueMs: now.clockMs };
+    return 0;
   }
-  const ageMs = Math.max(0, now.unixMs - (oldest?.unixMs ?? now.unixMs));
-  return { dueMs: now.clockMs + Math.max(trimIntervalMs, retentionMs - ageMs + 1) };
+  const ageMs = Math.max(0, nowMs - (oldest?.timeMs ?? nowMs));
+  return Math.max(trimIntervalMs, retentionMs - ageMs + 1);
 }

@@ -2,7 +2,7 @@
 
 import { keepBeforeImage } from "../backups/history.ts";
 import type { TableSchema } from "../catalog/schema.ts";
-import type { TableTransaction } from "../maintenance/job.ts";
+import type { Now, TableTransaction } from "../maintenance/job.ts";
 import { appendStreamRecord } from "../streams/stream-records.ts";
 import type { ItemChange } from "./item-change.ts";
 
@@ -16,12 +16,12 @@ export function recordChange(
   transaction: TableTransaction,
   table: TableSchema,
   change: ItemChange,
-  unixMs: number,
+  { clockMs, unixMs }: Now,
 ): void {
   if (table.stream?.isEnabled === true) {
     appendStreamRecord(transaction, table, table.stream, change, unixMs);
   }
   if (table.keepsHistory === true) {
-    keepBeforeImage(transaction, table.id, change.key, change.before, unixMs);
+    keepBeforeImage(transaction, table.id, change.key, change.before, clockMs);
   }
 }

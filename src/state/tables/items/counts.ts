@@ -2,11 +2,28 @@
 
 import { noLease, readVarints, varints } from "../../../base/index.ts";
 import type { DataReader, DataWriter } from "../../keyspace/index.ts";
+import type { StoredItem } from "../values/index.ts";
 import { recordKey } from "./records.ts";
 
 export interface Counts {
   readonly itemCount: number;
+  /** As AWS counts it. */
   readonly sizeBytes: number;
+  /** What the records take of the quota, within a few percent. It can be many times `sizeBytes`. */
+  readonly storedBytes: number;
+}
+
+/** The record of an item or of an index entry. */
+export interface CountedRecord {
+  readonly key: Uint8Array;
+  readonly value: Pick<StoredItem, "record" | "sizeBytes">;
+}
+
+/** The store adds about this to a record, whose key it has in its index and in its history. */
+const recordOverheadBytes = 96;
+
+function storedBytesOf(counted: CountedRecord | undefined): number {
+  return counted ? 2 * counted.key.length + counted.value.record.length + recordOverheadBytes : 0;
 }
 
 /** Without `indexId` it is that of the table itself. */
@@ -16,8 +33,8 @@ export function countsKeyOf(tableId: number, indexId = 0): Uint8Array {
 
 export function readCounts(reader: DataReader, tableId: number, indexId = 0): Counts {
   const record = reader.value(countsKeyOf(tableId, indexId));
-  const [itemCount = 0, sizeBytes = 0] = record === undefined ? [] : readVarints(record);
-  return { itemCount, sizeBytes };
+  const [itemCount = 0, sizeBytes = 0, storedBytes = 0] = record ? readVarints(record) : [];
+  return { itemCount, sizeBytes, storedBytes };
 }
 
 interface Change {
@@ -25,6 +42,7 @@ interface Change {
   readonly indexId: number;
   itemCount: number;
   sizeBytes: number;
+  storedBytes: number;
 }
 
 /** Sums up the changes of a transaction, so that each record is written once. */
@@ -32,27 +50,32 @@ export class CountChanges {
   /** Tables and indexes have their ids from one counter. */
   readonly #byId = new Map<number, Change>();
 
-  /** An item or entry was replaced. Each size is undefined where there is none. */
+  /** An item or entry was replaced. Each is undefined where there is none. */
   replace(
     tableId: number,
     indexId: number,
-    beforeBytes: number | undefined,
-    afterBytes: number | undefined,
+    before: CountedRecord | undefined,
+    after: CountedRecord | undefined,
   ): void {
     let change = this.#byId.get(indexId || tableId);
     if (change === undefined) {
-      change = { tableId, indexId, itemCount: 0, sizeBytes: 0 };
+      change = { tableId, indexId, itemCount: 0, sizeBytes: 0, storedBytes: 0 };
       this.#byId.set(indexId || tableId, change);
     }
-    change.itemCount += Number(afterBytes !== undefined) - Number(beforeBytes !== undefined);
-    change.sizeBytes += (afterBytes ?? 0) - (beforeBytes ?? 0);
+    change.itemCount += Number(after !== undefined) - Number(before !== undefined);
+    change.sizeBytes += (after?.value.sizeBytes ?? 0) - (before?.value.sizeBytes ?? 0);
+    change.storedBytes += storedBytesOf(after) - storedBytesOf(before);
   }
 
   flush(transaction: DataReader & DataWriter): void {
-    for (const { tableId, indexId, itemCount, sizeBytes } of this.#byId.values()) {
-      if (itemCount !== 0 || sizeBytes !== 0) {
+    for (const { tableId, indexId, itemCount, sizeBytes, storedBytes } of this.#byId.values()) {
+      if (itemCount !== 0 || sizeBytes !== 0 || storedBytes !== 0) {
         const old = readCounts(transaction, tableId, indexId);
-        const record = varints(old.itemCount + itemCount, old.sizeBytes + sizeBytes);
+        const record = varints(
+          old.itemCount + itemCount,
+          old.sizeBytes + sizeBytes,
+          old.storedBytes + storedBytes,
+        );
         transaction.put(countsKeyOf(tableId, indexId), record, noLease);
       }
     }

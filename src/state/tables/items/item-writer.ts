@@ -53,11 +53,16 @@ export class ItemWriter {
     } else {
       this.#put(key, after.record);
     }
-    this.#counts.replace(table.id, 0, before?.sizeBytes, after?.sizeBytes);
+    this.#counts.replace(
+      table.id,
+      0,
+      before && { key, value: before },
+      after && { key, value: after },
+    );
     const indexes = hasIndexes ? this.#updateIndexes(table, change) : noIndexCosts;
     this.#updateExpiry(table, key, before, after);
     if (isRecorded) {
-      recordChange(this.#transaction, table, change, this.#now.unixMs);
+      recordChange(this.#transaction, table, change, this.#now);
     }
     return { tableUnits, indexes };
   }
@@ -118,8 +123,7 @@ export class ItemWriter {
     if (old !== undefined && (next === undefined || !equalBytes(old.key, next.key))) {
       wasThere = this.#transaction.delete(old.key, false).deleted > 0;
     }
-    const beforeBytes = wasThere ? old?.value.sizeBytes : undefined;
-    this.#counts.replace(table.id, index.id, beforeBytes, next?.value.sizeBytes);
+    this.#counts.replace(table.id, index.id, wasThere ? old : undefined, next);
   }
 
   #updateExpiry(

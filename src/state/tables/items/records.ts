@@ -53,7 +53,7 @@ export const recordKinds = {
   recovery: 0x50,
   /** table id, key, position -> the StoredItem that was replaced there, or nothing */
   beforeImage: 0x51,
-  /** table id, position -> the key that was changed; the id alone -> the bounds */
+  /** table id, position -> its counts before, the key that changed; the id alone -> the bounds */
   historyOrder: 0x52,
   /** table name, 0, the backup's id as in its ARN -> Backup */
   backup: 0x53,
@@ -61,6 +61,8 @@ export const recordKinds = {
   backupItem: 0x54,
   /** id of its source, id of its target -> Copy */
   copy: 0x55,
+  /** time of the monotonic clock -> the Unix time that was corrected then */
+  dateCorrection: 0x56,
 } as const;
 
 export type RecordKind = keyof typeof recordKinds;

@@ -17,8 +17,8 @@ export type Cursor = readonly number[];
  * How many items of average size fit into a step. Values are loaded together before the step counts
  * their bytes, so that count alone would not bound the memory.
  */
-export function itemsInStep({ itemCount, sizeBytes }: Counts): number {
-  const fitting = Math.floor((stepBytesMax * itemCount) / Math.max(1, sizeBytes));
+export function itemsInStep({ itemCount, storedBytes }: Counts): number {
+  const fitting = Math.floor((stepBytesMax * itemCount) / Math.max(1, storedBytes));
   return Math.max(1, Math.min(stepRecordsMax, fitting));
 }
 

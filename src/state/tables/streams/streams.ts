@@ -3,11 +3,11 @@
 
 import { nextId } from "../catalog/catalog.ts";
 import type { KeySchema, StreamViewType, TableSchema, TableStream } from "../catalog/schema.ts";
-import { nextTrim, positionAt } from "../changes/change-log.ts";
+import { type Position, positionAt, trimDelayMs } from "../changes/change-log.ts";
 import { TableResources } from "../changes/table-resources.ts";
 import { encodeTime } from "../items/records.ts";
 import { scheduleJob } from "../maintenance/job-queue.ts";
-import type { JobStep, Now, TableTransaction } from "../maintenance/job.ts";
+import type { JobStep, NextStep, Now, TableTransaction } from "../maintenance/job.ts";
 import { streamLogOf } from "./stream-records.ts";
 
 /** What the ARN of a stream says. */
@@ -66,11 +66,14 @@ export const trimStream: JobStep = (transaction, { id, state }, now) => {
   const before = positionAt(now.unixMs - streamRetentionMs);
   const oldest = log.trim(transaction, before);
   const closedUnixMs = streams.find(transaction, name)?.closedUnixMs;
+  const waitFor = (first: Position | undefined): NextStep => ({
+    dueMs: now.clockMs + trimDelayMs(first, before, streamRetentionMs, now.unixMs),
+  });
   if (oldest !== undefined || closedUnixMs === undefined) {
-    return nextTrim(oldest, before, streamRetentionMs, now);
+    return waitFor(oldest);
   }
-  if (closedUnixMs >= before.unixMs) {
-    return nextTrim(positionAt(closedUnixMs), before, streamRetentionMs, now);
+  if (closedUnixMs >= before.timeMs) {
+    return waitFor(positionAt(closedUnixMs));
   }
   log.remove(transaction);
   streams.remove(transaction, name);

@@ -192,3 +192,28 @@ test("a member that gets a snapshot has the tables, and goes on with their jobs"
   await tables.on(leader, () => must(leader.node).moveLeader(follower.id));
   await tables.until(async () => (await tables.describe(TableName, follower)).ItemCount === 0, 500);
 });
+
+test("a restore to a time is exact after the date was set back", async () => {
+  const tables = await filledTable(1, 1);
+  const { cluster } = tables;
+  const PointInTimeRecoverySpecification = { PointInTimeRecoveryEnabled: true };
+  await tables.call("UpdateContinuousBackups", { TableName, PointInTimeRecoverySpecification });
+  const put = async (id: string): Promise<number> => {
+    await tables.call("PutItem", { TableName, Item: { id: { S: id } } });
+    await cluster.run(3_000);
+    const seconds = nowSeconds(tables);
+    await cluster.run(1_000);
+    return seconds;
+  };
+  const before = await put("before");
+  must(cluster.leader.process).jumpWallClock(-3_600_000);
+  await tables.until(async () => (await tables.records("dateCorrection")).length > 0);
+  const after = await put("after");
+  await put("too late");
+  for (const [at, RestoreDateTime] of [before, after].entries()) {
+    const TargetTableName = `restored${at}`;
+    const restore = { SourceTableName: TableName, TargetTableName, RestoreDateTime };
+    await tables.call("RestoreTableToPointInTime", restore);
+    expect((await tables.describe(TargetTableName)).ItemCount).toBe(2 + at);
+  }
+});

@@ -53,6 +53,23 @@ test("at their quota tables refuse what grows, and go on with reads and deletes"
   await put(db, "second", "b");
 });
 
+test("neither other backups nor writes get the room of a backup that is under way", async () => {
+  const tableQuotaBytes = 20_000_000;
+  await using db = await startDynamoDb({ tableQuotaBytes });
+  await create(db, "first");
+  const putLarge = (id: string) =>
+    db.call("PutItem", {
+      TableName: "first",
+      Item: { id: { S: id }, text: { S: text.repeat(39) } },
+    });
+  await Promise.all(Array.from({ length: 24 }, (_, at) => putLarge(`item-${at}`)));
+  const backUp = () => db.call("CreateBackup", { TableName: "first", BackupName: "nightly" });
+  const outcomes = await Promise.allSettled([backUp(), backUp(), backUp()]);
+  expect(outcomes.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
+  const [count, message] = await fill((at) => putLarge(`more-${at}`));
+  expect([count, message]).toEqual([3, expect.stringContaining("--quota-table-bytes")]);
+});
+
 test("a full store takes no new table or index", async () => {
   await using db = await startDynamoDb({ tableQuotaBytes: 100 });
   await create(db, "first");

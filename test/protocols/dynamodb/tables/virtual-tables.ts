@@ -3,6 +3,7 @@
 import { must, nobody, system } from "../../../../src/base/index.ts";
 import type { Input } from "../../../../src/protocols/dynamodb/context.ts";
 import { DynamoDbExecutor } from "../../../../src/protocols/dynamodb/executor.ts";
+import { backupOperations } from "../../../../src/protocols/dynamodb/operations/backups/index.ts";
 import { itemOperations } from "../../../../src/protocols/dynamodb/operations/items/index.ts";
 import { catalogOperations } from "../../../../src/protocols/dynamodb/operations/tables/index.ts";
 import { type RecordKind, rangeOfPrefix, recordKey } from "../../../../src/state/tables/index.ts";
@@ -10,6 +11,8 @@ import { VirtualCluster } from "../../../node/virtual-cluster.ts";
 import type { SimMember } from "../../../sim/member.ts";
 import type { SimOptions } from "../../../sim/options.ts";
 import type { Described } from "./requests.ts";
+
+const handlers = { ...backupOperations, ...catalogOperations, ...itemOperations };
 
 export class VirtualTables {
   readonly cluster: VirtualCluster;
@@ -58,7 +61,7 @@ export class VirtualTables {
     const executor = this.#executors.get(handle) ?? new DynamoDbExecutor(handle, clock);
     this.#executors.set(handle, executor);
     const context = { executor, handle, clock, caller: nobody, region: "local", authority: "" };
-    const handler = must(catalogOperations[operation] ?? itemOperations[operation]);
+    const handler = must(handlers[operation]);
     const replies = await this.on(member, () =>
       Promise.all(inputs.map(async (input) => handler(input, context))),
     );

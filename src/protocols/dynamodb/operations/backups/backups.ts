@@ -5,8 +5,6 @@ import {
   type BackupArn,
   backups,
   existingBackup,
-  imageOf,
-  sourceTable,
 } from "../../../../state/tables/index.ts";
 import type { Handler } from "../../context.ts";
 import { parseBackupArn } from "../../resource-arns.ts";
@@ -20,7 +18,7 @@ import {
 } from "../../validation/index.ts";
 import { listResources, pageResourcesMax } from "../list-resources.ts";
 import { checkName, readTargetTable } from "../tables/name-members.ts";
-import { changeBackups, neededBytesOf } from "./change-backups.ts";
+import { changeBackups } from "./change-backups.ts";
 import { backupDescriptionOf, backupDetailsOf, backupSummaryOf } from "./description.ts";
 
 const backupTypes = ["USER", "SYSTEM", "AWS_BACKUP", "ALL"];
@@ -34,20 +32,13 @@ export function readBackupArn(input: Structure, region: string): BackupArn {
 }
 
 export const createBackup: Handler = async (input, context) => {
-  const { executor, caller, region } = context;
+  const { region } = context;
   const tableName = readTargetTable(input, region);
   const violations = new Violations();
   const name = violations.required(readString(input, "BackupName"), "backupName");
   checkName(violations, name, "backupName");
   violations.throwIfAny();
-  const neededBytes = await executor.read(caller, [tableName], (data) =>
-    neededBytesOf(data, imageOf(data, sourceTable(data, tableName)), []),
-  );
-  const backup = await changeBackups(
-    context,
-    { kind: "createBackup", tableName, name },
-    neededBytes,
-  );
+  const backup = await changeBackups(context, { kind: "createBackup", tableName, name });
   return { BackupDetails: backupDetailsOf(backup, region) };
 };
 

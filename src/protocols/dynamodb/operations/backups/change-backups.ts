@@ -1,39 +1,42 @@
 // Proposes a command on backups for a request.
 
-import type { DataReader } from "../../../../state/keyspace/index.ts";
+import { QuorateError } from "../../../../base/index.ts";
 import {
   type BackupCommand,
   type BackupCommandKind,
   type BackupResults,
-  copiedBytesOf,
-  type IndexDefinition,
-  listCopies,
+  NoRoomForCopy,
   TableError,
-  type TableImage,
 } from "../../../../state/tables/index.ts";
+import type { TableQuota } from "../../../../node/handle.ts";
 import { backupChange } from "../../commands/backup-change.ts";
 import type { RequestContext } from "../../context.ts";
 
-/**
- * What the quota must have room for before a copy begins, since none stops half way. Those that are
- * under way count in full.
- */
-export function neededBytesOf(
-  data: DataReader,
-  image: TableImage,
-  indexes: readonly IndexDefinition[],
-): number {
-  const ownBytes = copiedBytesOf(image, indexes);
-  return listCopies(data).reduce((sum, { storedBytes }) => sum + storedBytes, ownBytes);
+function roomBytesOf({ bytesMax, sizeInUseBytes }: TableQuota): number {
+  return bytesMax - sizeInUseBytes;
 }
 
-/** Without `addedBytes` it is taken at a full quota too. */
+/**
+ * Without `addedBytes` it is proposed at a full quota too. Whether a copy fits is decided where it
+ * is applied: only there are all other copies known, which other members may have proposed.
+ */
 export async function changeBackups<Kind extends BackupCommandKind>(
-  { executor, caller }: RequestContext,
+  context: RequestContext,
   command: BackupCommand & { readonly kind: Kind },
   addedBytes?: number,
 ): Promise<BackupResults[Kind]> {
-  const outcome = await executor.propose(caller, backupChange, command, addedBytes);
+  const { executor, caller, handle } = context;
+  const quota = handle.tableQuota;
+  const roomBytes = roomBytesOf(quota);
+  const proposed = quota.bytesMax === 0 ? command : { ...command, roomBytes };
+  const outcome = await executor.propose(caller, backupChange, proposed, addedBytes);
+  if (outcome instanceof NoRoomForCopy) {
+    await quota.waitForSpace([outcome.neededBytes]);
+    if (roomBytesOf(quota) > roomBytes && quota.hasSpaceFor(outcome.neededBytes)) {
+      return changeBackups(context, command, addedBytes);
+    }
+    throw new QuorateError("noSpace");
+  }
   if (outcome instanceof TableError) {
     throw outcome;
   }

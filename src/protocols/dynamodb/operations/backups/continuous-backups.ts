@@ -30,8 +30,9 @@ function replyOf(window: RecoveryWindow | undefined): object {
 export const describeContinuousBackups: Handler = (input, { executor, caller, region }) => {
   const name = readTargetTable(input, region);
   return executor.read(caller, [name], (data, nowMs) => {
-    const unixMs = toUnixMs(readClock(data), Math.floor(nowMs));
-    return replyOf(recoveryWindowOf(data, sourceTable(data, name).id, unixMs));
+    const clockMs = Math.floor(nowMs);
+    const now = { clockMs, unixMs: toUnixMs(readClock(data), clockMs) };
+    return replyOf(recoveryWindowOf(data, sourceTable(data, name).id, now));
   });
 };
 

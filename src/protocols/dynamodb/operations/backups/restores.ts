@@ -3,11 +3,9 @@
 import type { DataReader } from "../../../../state/keyspace/index.ts";
 import {
   existingBackup,
-  imageOf,
   type RecoveryWindow,
   sourceTable,
   type TableDefinition,
-  type TableImage,
   type TableSchema,
 } from "../../../../state/tables/index.ts";
 import type { Handler, RequestContext } from "../../context.ts";
@@ -17,26 +15,23 @@ import { isAbsent, readBoolean, readUnixMs, type Structure } from "../../validat
 import { describe } from "../tables/description.ts";
 import { readTargetTable } from "../tables/name-members.ts";
 import { readBackupArn } from "./backups.ts";
-import { changeBackups, neededBytesOf } from "./change-backups.ts";
+import { changeBackups } from "./change-backups.ts";
 import { readRestoreMembers, restoredTableOf, type RestoreMembers } from "./restored-table.ts";
 
 interface RestorePlan {
   readonly tableId: number;
   readonly target: TableDefinition;
-  readonly neededBytes: number;
 }
 
 function planRestore(
   { executor, caller }: RequestContext,
   tableName: string,
   members: RestoreMembers,
-  findSource: (data: DataReader) => TableImage,
+  findSource: (data: DataReader) => TableSchema,
 ): RestorePlan | Promise<RestorePlan> {
   return executor.read(caller, [tableName], (data) => {
-    const image = findSource(data);
-    const target = restoredTableOf(image.table, members);
-    const neededBytes = neededBytesOf(data, image, target.indexes);
-    return { tableId: image.table.id, target, neededBytes };
+    const table = findSource(data);
+    return { tableId: table.id, target: restoredTableOf(table, members) };
   });
 }
 
@@ -55,11 +50,14 @@ export const restoreTableFromBackup: Handler = async (input, context) => {
   const { region } = context;
   const members = readRestoreMembers(input);
   const name = readBackupArn(input, region);
-  const { target, neededBytes } = await planRestore(context, name.tableName, members, (data) =>
-    existingBackup(data, name),
+  const { target } = await planRestore(
+    context,
+    name.tableName,
+    members,
+    (data) => existingBackup(data, name).table,
   );
   const command = { kind: "restoreBackup", ...name, target } as const;
-  const result = await changeBackups(context, command, neededBytes);
+  const result = await changeBackups(context, command);
   if ("occupant" in result) {
     throw targetInUse(result.occupant, region, name.arn);
   }
@@ -112,11 +110,11 @@ export const restoreTableToPointInTime: Handler = async (input, context) => {
   const members = readRestoreMembers(input);
   const tableName = readSourceTable(input, region);
   const unixMs = readRestoreTime(input);
-  const { tableId, target, neededBytes } = await planRestore(context, tableName, members, (data) =>
-    imageOf(data, sourceTable(data, tableName)),
+  const { tableId, target } = await planRestore(context, tableName, members, (data) =>
+    sourceTable(data, tableName),
   );
   const command = { kind: "restoreToTime", tableName, tableId, unixMs, target } as const;
-  const result = await changeBackups(context, command, neededBytes);
+  const result = await changeBackups(context, command);
   if ("occupant" in result) {
     throw targetInUse(result.occupant, region);
   }

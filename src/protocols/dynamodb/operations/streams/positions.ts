@@ -29,14 +29,14 @@ export function shardIdOf({ id, createdUnixMs }: Stream): string {
 }
 
 /** They sort as the records do, as text and as numbers. */
-export function sequenceNumberOf({ unixMs, sequence }: Position): string {
-  return `1${String(unixMs).padStart(14, "0")}${String(sequence).padStart(16, "0")}`;
+export function sequenceNumberOf({ timeMs, sequence }: Position): string {
+  return `1${String(timeMs).padStart(14, "0")}${String(sequence).padStart(16, "0")}`;
 }
 
 /** Undefined for one that no stream has. */
 export function parseSequenceNumber(text: string): Position | undefined {
-  const [, unixMs, sequence] = sequenceNumberFormat.exec(text) ?? [];
-  const position = { unixMs: Number(unixMs), sequence: Number(sequence) };
+  const [, timeMs, sequence] = sequenceNumberFormat.exec(text) ?? [];
+  const position = { timeMs: Number(timeMs), sequence: Number(sequence) };
   return Number.isSafeInteger(position.sequence + 1) ? position : undefined;
 }
 

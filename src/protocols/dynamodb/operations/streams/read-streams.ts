@@ -145,7 +145,7 @@ function recordJson(stream: Stream, record: StreamRecord, region: string): JsonP
   const { position, event, keys, newImage, oldImage } = record;
   const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, "0");
   const outer = JSON.stringify({
-    eventID: hex(position.unixMs, 12) + hex(stream.id, 8) + hex(position.sequence, 12),
+    eventID: hex(position.timeMs, 12) + hex(stream.id, 8) + hex(position.sequence, 12),
     eventName: eventNames[event],
     eventVersion: "1.1",
     eventSource: "aws:dynamodb",
@@ -153,7 +153,7 @@ function recordJson(stream: Stream, record: StreamRecord, region: string): JsonP
     userIdentity: event === "expire" ? expiryIdentity : undefined,
   });
   const rest = closingJson({
-    ApproximateCreationDateTime: Math.floor(position.unixMs / 1000),
+    ApproximateCreationDateTime: Math.floor(position.timeMs / 1000),
     SequenceNumber: sequenceNumberOf(position),
     SizeBytes: record.sizeBytes,
     StreamViewType: stream.viewType,
