@@ -15,8 +15,6 @@ import { Tables } from "./tables.ts";
 const writerCount = 3;
 /** Between two actions, each of which may be some requests. */
 const thinkMsMin = 300;
-/** Seldom, since each look reads a whole stream, and what members do differently stays there. */
-const compareEveryHeartbeats = 100;
 
 /** Only where it fits into memory: with a tiny cache it would take most of a batch's time. */
 function hasLargeTable({ seed, memoryBudgetBytes }: SimOptions): boolean {
@@ -45,7 +43,7 @@ export class DynamoDbWorkload {
 
   begin(): void {
     const tables = this.#tables;
-    this.#store?.begin(compareEveryHeartbeats);
+    this.#store?.begin();
     this.#live(thinkMsMin, (client) => tables.play(client));
     for (let writer = 0; writer < writerCount; writer++) {
       this.#live(thinkMsMin, async (client) => {

@@ -42,13 +42,15 @@ export class StoreWatch {
   }
 
   /** Compares the stores of all members from time to time. */
-  begin(everyHeartbeats = 10): void {
+  begin(): void {
     const { scheduler, options, members } = this.#world;
+    // With tables each look reads a whole stream, which also keeps what a member did differently.
+    const everyHeartbeats = options.dynamodb ? 100 : 10;
     scheduler.after(everyHeartbeats * options.heartbeatIntervalMs, () => {
       for (const member of members) {
         this.#compare(member);
       }
-      this.begin(everyHeartbeats);
+      this.begin();
     });
   }
 
