@@ -1,4 +1,4 @@
-// What PUBLISH answers in a script. admin/spread-clients.test.ts has it with subscribers.
+// What PUBLISH answers in a script. The tests of admin/ have it with subscribers.
 
 import { expect, it, vi } from "vitest";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
