@@ -55,7 +55,7 @@ const etcdRows = latest(
   ({ row, nodes, keys }) => `${row} ${nodes} ${keys}`,
 );
 const protocolRows = latest(
-  ({ doors }) => doors,
+  ({ protocols }) => protocols,
   ({ row, peer }) => `${row} ${peer}`,
 );
 

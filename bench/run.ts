@@ -150,7 +150,7 @@ async function main(): Promise<void> {
     resident,
     stores: large?.stores ?? [],
     bulk: options.all ? await measureBulk(options.rounds) : [],
-    doors: [
+    protocols: [
       ...(options.only.length === 0 ? await measureProtocols(options) : []),
       ...(wantsDynamoDb(options) ? await measureDynamoDb(options) : []),
     ],

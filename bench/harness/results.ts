@@ -20,7 +20,7 @@ export interface Results {
   readonly stores: readonly StoreFigures[];
   readonly bulk: readonly BulkFigures[];
   /** Of Redis, Memcached and DynamoDB clients. */
-  readonly doors: readonly ProtocolFigures[];
+  readonly protocols: readonly ProtocolFigures[];
   readonly limits: LimitFigures;
   readonly scaling: readonly Point[];
 }

@@ -20,7 +20,7 @@ const mib = 1024 * 1024;
 
 export function printTable(results: Results): void {
   const etcdLines = results.figures.length === 0 ? [] : [...describeEtcdRows(results), ""];
-  const lines = [...etcdLines, ...results.doors.map(describeProtocolRow)];
+  const lines = [...etcdLines, ...results.protocols.map(describeProtocolRow)];
   process.stdout.write(`${lines.join("\n")}\n`);
 }
 

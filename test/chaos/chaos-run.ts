@@ -61,7 +61,7 @@ interface Audit {
   readonly revision: number;
 }
 
-export class Trial {
+export class ChaosRun {
   readonly cluster: ChaosCluster;
   readonly #options: ChaosOptions;
   readonly #say: (line: string) => void;

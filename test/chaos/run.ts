@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { ChaosCluster } from "./cluster.ts";
 import { parseOptions, shortList, shortMinima, usage } from "./options.ts";
 import type { ChaosOptions } from "./options.ts";
-import { Trial } from "./chaos-run.ts";
+import { ChaosRun } from "./chaos-run.ts";
 import type { Verdict } from "./chaos-run.ts";
 
 const startedMs = performance.now();
@@ -95,7 +95,7 @@ async function tryCluster(size: number, options: ChaosOptions): Promise<boolean>
   process.once("SIGINT", onInterrupt);
   process.once("SIGTERM", onInterrupt);
   try {
-    const verdict = await new Trial(cluster, options, say).run();
+    const verdict = await new ChaosRun(cluster, options, say).run();
     report(verdict);
     const short = shortfalls(verdict, options);
     for (const line of short) {

@@ -16,13 +16,13 @@ function scriptNames(): string[] {
   return names.filter((name) => name.endsWith(".ts"));
 }
 
-let door: HttpFrontEnd;
+let frontEnd: HttpFrontEnd;
 let port: Server;
 let base: string;
 
 beforeAll(async () => {
   const world = makeWorld();
-  door = createHttpFrontEnd({
+  frontEnd = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,
@@ -37,16 +37,16 @@ beforeAll(async () => {
       isReadOnly: false,
     },
   });
-  door.server.emit("listening");
-  port = createServer((socket) => door.server.emit("connection", socket));
+  frontEnd.server.emit("listening");
+  port = createServer((socket) => frontEnd.server.emit("connection", socket));
   await new Promise<void>((resolve) => port.listen(0, "127.0.0.1", resolve));
   base = `http://127.0.0.1:${(port.address() as AddressInfo).port}`;
 });
 
 afterAll(async () => {
-  door.close();
-  door.server.close();
-  door.server.closeAllConnections();
+  frontEnd.close();
+  frontEnd.server.close();
+  frontEnd.server.closeAllConnections();
   await new Promise((resolve) => port.close(resolve));
 });
 

@@ -56,3 +56,13 @@ tests:
           - { labels: '{alertname="QuorateMemberDown", namespace="shop", instance="q2"}', value: 1 }
           - { labels: '{alertname="QuorateNoLeader", namespace="shop", instance="q0"}', value: 1 }
           - { labels: '{alertname="QuorateNoQuorum", namespace="shop"}', value: 1 }
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_dynamodb_size_in_use_bytes{instance="full"}', values: 90x20 }
+      - { series: 'quorate_dynamodb_quota_bytes{instance="full"}', values: 100x20 }
+      - { series: 'quorate_dynamodb_size_in_use_bytes{instance="unlimited"}', values: 90x20 }
+      - { series: 'quorate_dynamodb_quota_bytes{instance="unlimited"}', values: 0x20 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="QuorateTableQuotaNear", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{instance="full"}', value: 1 }]

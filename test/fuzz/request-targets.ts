@@ -50,7 +50,7 @@ const headerBlocks: Target = {
   ),
 };
 
-const doors = [
+const frontEnds = [
   { speaks: speaksHttp2, accept: () => {}, close: () => Promise.resolve() },
   new Http1FrontEnd(createServer()),
 ];
@@ -62,7 +62,7 @@ const firstBytes: Target = {
     edits,
     fc.constantFrom("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "GET / HTTP/1.1\r\n", "\x16\x03\x01\x02"),
     (list, whole) => {
-      bounded([], () => recipientOf(mutate(Buffer.from(whole, "latin1"), list), doors));
+      bounded([], () => recipientOf(mutate(Buffer.from(whole, "latin1"), list), frontEnds));
     },
   ),
 };

@@ -10,7 +10,7 @@ import { Router } from "../../src/net/http2/request-head.ts";
 import type { Target } from "../../src/net/http2/request-head.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 
-export class Door {
+export class FrontEnd {
   readonly #router = new Router();
 
   constructor(handle: NodeHandle, clock: Clock, rng: Rng) {

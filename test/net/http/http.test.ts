@@ -7,14 +7,14 @@ import { FakeNode, memberId } from "../../protocols/etcd/fake-node.ts";
 
 let node: FakeNode;
 let metrics: PrometheusRegistry;
-let door: HttpFrontEnd;
+let frontEnd: HttpFrontEnd;
 let port: Server;
 let base: string;
 
 beforeEach(async () => {
   node = new FakeNode();
   metrics = new PrometheusRegistry();
-  door = createHttpFrontEnd({
+  frontEnd = createHttpFrontEnd({
     handle: node,
     metrics,
     logger: silentLogger,
@@ -23,16 +23,16 @@ beforeEach(async () => {
     gateway: undefined,
   });
   // What the client port does: without it node:http tracks no connections.
-  door.server.emit("listening");
-  port = createServer((socket) => door.server.emit("connection", socket));
+  frontEnd.server.emit("listening");
+  port = createServer((socket) => frontEnd.server.emit("connection", socket));
   await new Promise<void>((resolve) => port.listen(0, "127.0.0.1", resolve));
   base = `http://127.0.0.1:${(port.address() as AddressInfo).port}`;
 });
 
 afterEach(async () => {
-  door.close();
-  door.server.close();
-  door.server.closeAllConnections();
+  frontEnd.close();
+  frontEnd.server.close();
+  frontEnd.server.closeAllConnections();
   await new Promise((resolve) => port.close(resolve));
 });
 

@@ -9,7 +9,7 @@ import { type Harness, startServer, until } from "../http2/harness.ts";
 import { replyMemory } from "../../protocols/etcd/gateway/gateway-support.ts";
 
 let world: World;
-let door: HttpFrontEnd;
+let frontEnd: HttpFrontEnd;
 let server: Harness;
 let session: ClientHttp2Session;
 let ended: [string, GrpcStatus][];
@@ -17,7 +17,7 @@ let ended: [string, GrpcStatus][];
 beforeEach(async () => {
   world = makeWorld();
   ended = [];
-  door = createHttpFrontEnd({
+  frontEnd = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,
@@ -29,14 +29,18 @@ beforeEach(async () => {
       onCallEnd: (path, status) => ended.push([path, status]),
     },
   });
-  server = await startServer("direct", { onHttpRequest: door.handle }, { http: door.server });
+  server = await startServer(
+    "direct",
+    { onHttpRequest: frontEnd.handle },
+    { http: frontEnd.server },
+  );
   session = connect(`http://${server.address}`);
   session.on("error", () => undefined);
 });
 
 afterEach(async () => {
   session.destroy();
-  door.close();
+  frontEnd.close();
   await server.close();
 });
 

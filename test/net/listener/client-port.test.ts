@@ -271,7 +271,7 @@ test("close frees the port, cuts who never spoke, and is idempotent", async () =
 /**
  * A protocol of lines that begin with `*`, answered with who asked; as a new front end would be.
  */
-class StarDoor implements FrontEnd {
+class StarFrontEnd implements FrontEnd {
   readonly hasSilentClients = true;
   readonly sockets = new Set<Socket>();
 
@@ -308,7 +308,7 @@ function answer(socket: Socket, text: string): Promise<string> {
 
 describe("another front end", () => {
   test("gets its connections, plain and TLS, beside gRPC and HTTP", async () => {
-    const star = new StarDoor();
+    const star = new StarFrontEnd();
     const trust = { ca: file("client.crt"), requestCert: true, rejectUnauthorized: true };
     const tls = withCertificate("server", trust);
     const grpc = createGrpcServer("direct", grpcOptions);
@@ -334,7 +334,7 @@ describe("another front end", () => {
   });
 
   test("has an address to itself: any bytes are its own, and it may wait for them", async () => {
-    const star = new StarDoor();
+    const star = new StarFrontEnd();
     const port = new ClientPort({ ...clientPortLimits, frontEnds: [], prefaceTimeoutMs: 50 });
     const place = { host: "127.0.0.1", port: 0, plaintext: true, tls: false };
     const bound = await port.listen({ ...place, only: star });
@@ -346,7 +346,7 @@ describe("another front end", () => {
   });
 
   test("keeps silent clients, but not those that stop half-way or owe a handshake", async () => {
-    const star = deferredFrontEnd(new StarDoor(), () => undefined, "");
+    const star = deferredFrontEnd(new StarFrontEnd(), () => undefined, "");
     const frontEnds = [createGrpcServer("direct", grpcOptions), star];
     const tls = withCertificate("server");
     const port = new ClientPort({ ...clientPortLimits, frontEnds, tls, prefaceTimeoutMs: 1_000 });
@@ -370,7 +370,7 @@ describe("another front end", () => {
   });
 
   test("has its clients closed when they do not read", async () => {
-    const star = new StarDoor();
+    const star = new StarFrontEnd();
     const unreadLimits = { stalledAnyTimeoutMs: 1_000 };
     const port = new ClientPort({ ...clientPortLimits, frontEnds: [star], unreadLimits });
     const place = { host: "127.0.0.1", port: 0, plaintext: true, tls: false };

@@ -9,7 +9,7 @@ test.each([
   ["Memcached values", "set k 0 0 1000000\r\n", 34],
   ["Redis values below a mebibyte", "*2\r\n$4\r\nECHO\r\n$1000000\r\n", 34],
   ["larger ones", "*2\r\n$4\r\nECHO\r\n$10000000\r\n", 4],
-])("a door reads less ahead while %s wait for their turn", async (_, head, count) => {
+])("a front end reads less ahead while %s wait for their turn", async (_, head, count) => {
   const node = await startNode({ memory: true });
   onTestFinished(() => node.close());
   using onChunk = vi.spyOn(InputQueue.prototype, "onChunk");

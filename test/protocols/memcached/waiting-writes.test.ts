@@ -19,10 +19,10 @@ test("a write waits for space though one that came with it can never fit", async
   const maxBytes = 50_000;
   const filling = Array.from({ length: 500 }, (_, at) => set(`old${at}`, 1_000));
   const answers = await redis.on(leader, async () => {
-    const door = new MemcachedExecutor(node, must(leader.process).clock);
-    await door.run(nobody, filling);
+    const frontEnd = new MemcachedExecutor(node, must(leader.process).clock);
+    await frontEnd.run(nobody, filling);
     await node.dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
-    return door.run(nobody, [set("large", maxBytes), set("small", 100)]);
+    return frontEnd.run(nobody, [set("large", maxBytes), set("small", 100)]);
   });
   expect(answers.map((answer) => answer instanceof Refusal)).toEqual([true, false]);
 });

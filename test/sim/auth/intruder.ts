@@ -4,7 +4,7 @@ import { QuorateError } from "../../../src/base/index.ts";
 import type { Rng } from "../../../src/base/index.ts";
 import { rpcPath, rpcTable } from "../../../src/protocols/etcd/index.ts";
 import type { QuorateNode } from "../../../src/node/index.ts";
-import { Door } from "../front-end.ts";
+import { FrontEnd } from "../front-end.ts";
 import type { SimMember } from "../member.ts";
 import { briefly, demand } from "../violation.ts";
 import type { World } from "../world.ts";
@@ -33,7 +33,7 @@ const otherSpellings: readonly ((path: string) => string)[] = [
 export class Intruder {
   readonly #world: World;
   readonly #rng: Rng;
-  readonly #doors = new WeakMap<QuorateNode, Door>();
+  readonly #frontEnds = new WeakMap<QuorateNode, FrontEnd>();
 
   constructor(world: World, rng: Rng) {
     this.#world = world;
@@ -61,16 +61,16 @@ export class Intruder {
     if (clock === undefined) {
       return;
     }
-    const door = this.#doors.get(node) ?? new Door(node, clock, this.#rng);
-    this.#doors.set(node, door);
-    const { kind } = door.resolve(misspelt);
+    const frontEnd = this.#frontEnds.get(node) ?? new FrontEnd(node, clock, this.#rng);
+    this.#frontEnds.set(node, frontEnd);
+    const { kind } = frontEnd.resolve(misspelt);
     if (kind !== "refused") {
       world.fail(new Error(`${name} finds a method by the path ${misspelt}`));
     }
     if (!node.hasJoined) {
       // Whether it may be served is known only from what the others have applied.
       const applied = Math.max(...world.members.map((other) => other.status()?.applied ?? 0));
-      void door.refusalOfNobody(harmlessPath).then((refusal) => {
+      void frontEnd.refusalOfNobody(harmlessPath).then((refusal) => {
         if (refusal === undefined && node.status().applied < applied) {
           world.fail(new Error(`${name} serves a stranger before it has caught up`));
         }
@@ -78,7 +78,7 @@ export class Intruder {
     } else if (node.auth.enabled) {
       // A member whose disk hangs refuses some calls before it checks the caller.
       const { isStalled } = node;
-      void door.refusalOfNobody(path).then((refusal) => {
+      void frontEnd.refusalOfNobody(path).then((refusal) => {
         try {
           const code = refusal instanceof QuorateError ? refusal.code : undefined;
           demand(

@@ -2,7 +2,7 @@
 
 import type { Mutant } from "./mutant.ts";
 
-export const doorMutants: readonly Mutant[] = [
+export const frontEndMutants: readonly Mutant[] = [
   {
     name: "calls-without-login",
     bug: "calls about leases, members and maintenance are served to nobody in particular",

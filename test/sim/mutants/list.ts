@@ -4,7 +4,7 @@
 import { authMutants } from "./auth.ts";
 import { dataMutants } from "./data.ts";
 import { diskMutants } from "./disks.ts";
-import { doorMutants } from "./front-ends.ts";
+import { frontEndMutants } from "./front-ends.ts";
 import type { Mutant } from "./mutant.ts";
 import { raftMutants } from "./raft.ts";
 import { readLeaseMutants } from "./read-lease.ts";
@@ -16,7 +16,7 @@ export const mutants: readonly Mutant[] = [
   ...readLeaseMutants,
   ...stateMutants,
   ...authMutants,
-  ...doorMutants,
+  ...frontEndMutants,
   ...diskMutants,
   ...dataMutants,
   ...tableMutants,

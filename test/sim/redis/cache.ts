@@ -12,7 +12,7 @@ import { pick } from "../options.ts";
 import { demand } from "../violation.ts";
 import type { World } from "../world.ts";
 import { untilAnswered } from "./client.ts";
-import { commandsOf, type MemberDoor, type SimulatedClient } from "./simulated-client.ts";
+import { commandsOf, type MemberFrontEnd, type SimulatedClient } from "./simulated-client.ts";
 import { MessageOrder, Subscriber } from "./subscriber.ts";
 
 const limitsBytes = [15_000, 30_000, 60_000];
@@ -32,7 +32,7 @@ export class Cache {
   readonly #world: World;
   readonly #policy: EvictionPolicy;
   readonly #order = new MessageOrder();
-  readonly #subscribers = new WeakMap<MemberDoor, Subscriber>();
+  readonly #subscribers = new WeakMap<MemberFrontEnd, Subscriber>();
   #isLimited = false;
 
   constructor(world: World) {
@@ -59,14 +59,14 @@ export class Cache {
     }
   }
 
-  #subscriberAt(door: MemberDoor): Subscriber {
-    const known = this.#subscribers.get(door);
+  #subscriberAt(frontEnd: MemberFrontEnd): Subscriber {
+    const known = this.#subscribers.get(frontEnd);
     if (known !== undefined) {
       return known;
     }
     const subscriber = new Subscriber(this.#order);
-    this.#subscribers.set(door, subscriber);
-    door.data.changes.subscribe((changes) =>
+    this.#subscribers.set(frontEnd, subscriber);
+    frontEnd.data.changes.subscribe((changes) =>
       this.#guard(() => {
         subscriber.hear(changes);
         this.#judgeEvictions(changes);
@@ -121,9 +121,9 @@ export class Cache {
     const messages = text === undefined ? [] : [messageOf(text)];
     const { call, done } = client.ask(
       lines,
-      (door) =>
-        this.#heardAt(door, text, () =>
-          door.data.transactions.exec(system, commandsOf(0, lines), [], undefined, messages),
+      (frontEnd) =>
+        this.#heardAt(frontEnd, text, () =>
+          frontEnd.data.transactions.exec(system, commandsOf(0, lines), [], undefined, messages),
         ),
       full,
     );
@@ -136,10 +136,12 @@ export class Cache {
 
   #publish(client: SimulatedClient): Promise<void> {
     const text = this.#nextText();
-    const { call, done } = client.ask([`PUBLISH ${text}`], async (door) => {
+    const { call, done } = client.ask([`PUBLISH ${text}`], async (frontEnd) => {
       const { channel, text: bytes } = messageOf(text);
       const command = { databaseIndex: 0, name: "publish", args: [channel, bytes] };
-      await this.#heardAt(door, text, async () => door.data.commands.run(system, [command]));
+      await this.#heardAt(frontEnd, text, async () =>
+        frontEnd.data.commands.run(system, [command]),
+      );
       return [];
     });
     this.#order.calls.set(text, call);
@@ -152,11 +154,11 @@ export class Cache {
 
   /** Subscribers of the same member have a message before it is acknowledged. */
   async #heardAt<T>(
-    door: MemberDoor,
+    frontEnd: MemberFrontEnd,
     text: string | undefined,
     send: () => Promise<T>,
   ): Promise<T> {
-    const subscriber = this.#subscriberAt(door);
+    const subscriber = this.#subscriberAt(frontEnd);
     const { gaps } = subscriber;
     const result = await send();
     if (text !== undefined && gaps === subscriber.gaps) {
@@ -170,10 +172,10 @@ export class Cache {
   #read(client: SimulatedClient, key: string): Promise<void> {
     const isList = key.startsWith("list");
     const lines = [`${isList ? "LLEN" : "STRLEN"} ${key}`];
-    return client.ask(lines, async (door) => {
-      const subscriber = this.#subscriberAt(door);
+    return client.ask(lines, async (frontEnd) => {
+      const subscriber = this.#subscriberAt(frontEnd);
       let judge: ((writes: number) => boolean) | undefined;
-      const replies = await door.data.commands.run(system, commandsOf(0, lines), () => {
+      const replies = await frontEnd.data.commands.run(system, commandsOf(0, lines), () => {
         judge = subscriber.beginRead(key);
       });
       const writes = Number(replies[0]) / (isList ? pushedPieces : piece.length);

@@ -47,7 +47,7 @@ function commandOf(databaseIndex: number, [name, ...args]: Words): DataCommand {
 }
 
 /** What clients find at each member; it batches their concurrent writes. */
-export interface MemberDoor {
+export interface MemberFrontEnd {
   readonly node: QuorateNode;
   readonly data: Executor;
   /** Sends a few rows in each part. */
@@ -55,18 +55,18 @@ export interface MemberDoor {
   readonly blocked: BlockedClients;
 }
 
-export class MemberDoors {
+export class MemberFrontEnds {
   readonly takenLate = new Set<string>();
   readonly #rng: Rng;
-  readonly #doors = new WeakMap<SimProcess, MemberDoor>();
+  readonly #frontEnds = new WeakMap<SimProcess, MemberFrontEnd>();
 
   constructor(rng: Rng) {
     this.#rng = rng;
   }
 
-  at(process: SimProcess, node: QuorateNode, scripts: ScriptEngine | undefined): MemberDoor {
-    let door = this.#doors.get(process);
-    if (door === undefined) {
+  at(process: SimProcess, node: QuorateNode, scripts: ScriptEngine | undefined): MemberFrontEnd {
+    let frontEnd = this.#frontEnds.get(process);
+    if (frontEnd === undefined) {
       const data = createExecutor(node, this.#rng, process.clock, scriptRuntimeWith(scripts));
       // Then the few keys of these clients are read in chunks, too.
       data.options.elementsAtOnceMax =
@@ -89,24 +89,24 @@ export class MemberDoors {
         reads,
         3_000,
       );
-      door = { node, data, results, blocked: new BlockedClients(data, process.clock) };
-      this.#doors.set(process, door);
+      frontEnd = { node, data, results, blocked: new BlockedClients(data, process.clock) };
+      this.#frontEnds.set(process, frontEnd);
     }
-    return door;
+    return frontEnd;
   }
 }
 
 export class SimulatedClient implements RedisClient {
   readonly rng: SeededRng;
-  readonly #doors: MemberDoors;
+  readonly #frontEnds: MemberFrontEnds;
   readonly #world: World;
   readonly #number: number;
   /** The client always asks this member; others ask any. */
   readonly #home: SimMember | undefined;
   #healed: readonly SimMember[] | undefined;
 
-  constructor(world: World, number: number, rng: SeededRng, doors: MemberDoors) {
-    this.#doors = doors;
+  constructor(world: World, number: number, rng: SeededRng, frontEnds: MemberFrontEnds) {
+    this.#frontEnds = frontEnds;
     this.#world = world;
     this.#number = number;
     this.rng = rng;
@@ -115,7 +115,7 @@ export class SimulatedClient implements RedisClient {
   }
 
   get takenLate(): ReadonlySet<string> {
-    return this.#doors.takenLate;
+    return this.#frontEnds.takenLate;
   }
 
   get nowMs(): number {
@@ -139,27 +139,27 @@ export class SimulatedClient implements RedisClient {
     const wait = commands.get(command.name)?.waits?.(command.args);
     return wait === undefined
       ? this.ask(words, ({ data }) => execute(data, [command]), errors)
-      : this.ask(words, async (door) => [await executeWaiting(door, command, wait)]);
+      : this.ask(words, async (frontEnd) => [await executeWaiting(frontEnd, command, wait)]);
   }
 
   /** As if the log had refused it as too large, where it has a way around that. */
   sendInSteps(databaseIndex: number, words: Words, errors: ExpectedErrors): Asked {
     const command = commandOf(databaseIndex, words);
-    return this.ask(words, (door) => this.#inSteps(door, command), errors);
+    return this.ask(words, (frontEnd) => this.#inSteps(frontEnd, command), errors);
   }
 
   /** A pipeline, or one command as `sendInSteps`. The replies, errors too, are in RESP3. */
   exchange(databaseIndex: number, lines: readonly Words[], isInSteps: boolean): Asked {
     const commands = lines.map((words) => commandOf(databaseIndex, words));
-    return this.ask(lines.flat(), async (door) => {
+    return this.ask(lines.flat(), async (frontEnd) => {
       const replies = isInSteps
-        ? this.#inSteps(door, commands[0] as DataCommand)
-        : execute(door.data, commands);
+        ? this.#inSteps(frontEnd, commands[0] as DataCommand)
+        : execute(frontEnd.data, commands);
       return (await replies).map(textOf);
     });
   }
 
-  async #inSteps({ data, results }: MemberDoor, command: DataCommand): Promise<Reply[]> {
+  async #inSteps({ data, results }: MemberFrontEnd, command: DataCommand): Promise<Reply[]> {
     const run: Run = async (name, args) =>
       (await execute(data, [{ ...command, name, args }]))[0] as Reply;
     const runWhole = (): Promise<Reply> => run(command.name, command.args);
@@ -172,8 +172,8 @@ export class SimulatedClient implements RedisClient {
   wait(databaseIndex: number, line: string): Asked {
     const [command] = commandsOf(databaseIndex, [line]) as [DataCommand];
     const wait = commands.get(command.name)?.waits?.(command.args) as Wait;
-    return this.ask([line], async (door) => {
-      const reply = await executeWaiting(door, command, wait);
+    return this.ask([line], async (frontEnd) => {
+      const reply = await executeWaiting(frontEnd, command, wait);
       return [Array.isArray(reply) ? (reply[1] as Reply) : null];
     });
   }
@@ -234,7 +234,9 @@ export class SimulatedClient implements RedisClient {
   /** Of any member, or of its own. `lines` are for the trace. */
   ask(
     lines: readonly string[],
-    ask: (door: MemberDoor) => Promise<readonly Reply[] | undefined> | readonly Reply[] | undefined,
+    ask: (
+      frontEnd: MemberFrontEnd,
+    ) => Promise<readonly Reply[] | undefined> | readonly Reply[] | undefined,
     errors: ExpectedErrors = {},
   ): Asked {
     const { options, scheduler } = this.#world;
@@ -263,7 +265,7 @@ export class SimulatedClient implements RedisClient {
       const patience = scheduler.after(patienceMs, () => end(() => undefined));
       process.run(() => {
         Promise.resolve()
-          .then(() => ask(this.#doors.at(process, node, scriptEngine)))
+          .then(() => ask(this.#frontEnds.at(process, node, scriptEngine)))
           .then(
             (replies) => end(() => this.#answered(call, replies, errors)),
             (error: unknown) => end(() => this.#failed(call, error)),
@@ -320,8 +322,12 @@ export class SimulatedClient implements RedisClient {
   }
 }
 
-async function executeWaiting(door: MemberDoor, command: DataCommand, wait: Wait): Promise<Reply> {
-  const reply = (await door.blocked.run({ caller: system }, command, wait)) as Reply;
+async function executeWaiting(
+  frontEnd: MemberFrontEnd,
+  command: DataCommand,
+  wait: Wait,
+): Promise<Reply> {
+  const reply = (await frontEnd.blocked.run({ caller: system }, command, wait)) as Reply;
   if (reply instanceof ErrorReply) {
     // An element may have been taken all the same.
     throw new QuorateError("leaderChanged");

@@ -10,7 +10,7 @@ import type { RedisClient } from "./client.ts";
 import { type ClockRates, Deadlines, timedFields, timedKeys } from "./deadlines.ts";
 import { LargeResults } from "./large-results.ts";
 import { OwnKeys } from "./own-keys.ts";
-import { MemberDoors, SimulatedClient } from "./simulated-client.ts";
+import { MemberFrontEnds, SimulatedClient } from "./simulated-client.ts";
 import { StoreWatch } from "./store-watch.ts";
 
 const clients = 2;
@@ -48,9 +48,9 @@ export class RedisWorkload {
   constructor(world: World) {
     const { marks, options } = world;
     this.#world = world;
-    const doors = new MemberDoors(new SeededRng(options.seed, 21));
+    const frontEnds = new MemberFrontEnds(new SeededRng(options.seed, 21));
     const client = (number: number): SimulatedClient =>
-      new SimulatedClient(world, number, new SeededRng(options.seed, 400 + number), doors);
+      new SimulatedClient(world, number, new SeededRng(options.seed, 400 + number), frontEnds);
     this.#clients = Array.from({ length: clients }, (_, number) => client(number));
     this.#observer = client(clients + (clients % 2 === 0 ? 1 : 0));
     this.#store = new StoreWatch(world);

@@ -41,7 +41,7 @@ beforeEach(async () => {
     { name: "etcdserverpb.Watch", methods: { Watch: { kind: "stream", handle: watch } } },
   ] as const;
   ({ buffered } = memory);
-  const door = createHttpFrontEnd({
+  const frontEnd = createHttpFrontEnd({
     handle,
     metrics,
     logger: silentLogger,
@@ -52,18 +52,18 @@ beforeEach(async () => {
     gateway: { ...memory, services, onCallEnd: () => undefined },
   });
   const options = {
-    onHttpRequest: door.handle,
+    onHttpRequest: frontEnd.handle,
     buffered,
     httpBodyBytesMax: bodyBytesMax,
     limits: { stalledAnyTimeoutMs: 5_000 },
   };
-  const server = await startServer("direct", options, { http: door.server });
+  const server = await startServer("direct", options, { http: frontEnd.server });
   port = Number(server.address.split(":")[1]);
   session = connectHttp2(`http://${server.address}`, { maxSessionMemory: 1_000 });
   session.on("error", () => undefined);
   return async () => {
     session.destroy();
-    door.close();
+    frontEnd.close();
     await server.close();
   };
 });

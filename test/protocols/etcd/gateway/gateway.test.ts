@@ -18,7 +18,7 @@ import { makeWorld, type World } from "../harness.ts";
 import { replyMemory } from "./gateway-support.ts";
 
 let world: World;
-let door: HttpFrontEnd;
+let frontEnd: HttpFrontEnd;
 let port: Server;
 let base: string;
 let ended: [string, GrpcStatus][];
@@ -26,7 +26,7 @@ let ended: [string, GrpcStatus][];
 beforeEach(async () => {
   world = makeWorld();
   ended = [];
-  door = createHttpFrontEnd({
+  frontEnd = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,
@@ -38,16 +38,16 @@ beforeEach(async () => {
       onCallEnd: (path, status) => ended.push([path, status]),
     },
   });
-  door.server.emit("listening");
-  port = createServer((socket) => door.server.emit("connection", socket));
+  frontEnd.server.emit("listening");
+  port = createServer((socket) => frontEnd.server.emit("connection", socket));
   await new Promise<void>((resolve) => port.listen(0, "127.0.0.1", resolve));
   base = `http://127.0.0.1:${(port.address() as AddressInfo).port}`;
 });
 
 afterEach(async () => {
-  door.close();
-  door.server.close();
-  door.server.closeAllConnections();
+  frontEnd.close();
+  frontEnd.server.close();
+  frontEnd.server.closeAllConnections();
   await new Promise((resolve) => port.close(resolve));
 });
 

@@ -13,7 +13,7 @@ import { replyMemory } from "./gateway-support.ts";
 const bodyBytesMax = 100_000;
 
 let world: World;
-let door: HttpFrontEnd;
+let frontEnd: HttpFrontEnd;
 let port: Server;
 let portNumber: number;
 let ended: [string, GrpcStatus][];
@@ -23,7 +23,7 @@ beforeEach(async () => {
   world = makeWorld();
   ended = [];
   clients = [];
-  door = createHttpFrontEnd({
+  frontEnd = createHttpFrontEnd({
     handle: world.node,
     metrics: world.metrics,
     logger: silentLogger,
@@ -36,8 +36,8 @@ beforeEach(async () => {
     },
     access: { corsOrigins: ["https://console.example"], hostNames: ["127.0.0.1"], ownUrls: [] },
   });
-  door.server.emit("listening");
-  port = createServer((socket) => door.server.emit("connection", socket));
+  frontEnd.server.emit("listening");
+  port = createServer((socket) => frontEnd.server.emit("connection", socket));
   await new Promise<void>((resolve) => port.listen(0, "127.0.0.1", resolve));
   portNumber = (port.address() as AddressInfo).port;
 });
@@ -46,9 +46,9 @@ afterEach(async () => {
   for (const client of clients) {
     client.destroy();
   }
-  door.close();
-  door.server.close();
-  door.server.closeAllConnections();
+  frontEnd.close();
+  frontEnd.server.close();
+  frontEnd.server.closeAllConnections();
   await new Promise((resolve) => port.close(resolve));
 });
 

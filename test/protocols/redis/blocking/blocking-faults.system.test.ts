@@ -107,7 +107,7 @@ it.each(Object.entries(kinds))(
     const simulation = new BlockingSimulation(rng, kind);
     for (let round = 0; round < 30; round++) {
       await playRound(cluster, simulation, rng);
-      const killed = [...simulation.waiters].filter(({ door }) => !door.process.alive);
+      const killed = [...simulation.waiters].filter(({ frontEnd }) => !frontEnd.process.alive);
       killed.forEach((waiter) => simulation.waiters.delete(waiter));
       for (const key of ["a", "b"]) {
         const waiters = [...simulation.waiters].filter(({ keys }) => keys.includes(key));

@@ -27,7 +27,7 @@ export interface QueueKind {
   readonly staysPending?: boolean;
 }
 
-interface Door {
+interface FrontEnd {
   readonly process: SimProcess;
   readonly data: Executor;
   readonly blocked: BlockedClients;
@@ -37,7 +37,7 @@ interface Door {
 }
 
 interface Waiter extends BlockedClient {
-  readonly door: Door;
+  readonly frontEnd: FrontEnd;
   readonly keys: readonly string[];
   /** It goes on waiting beside fewer elements. */
   readonly takenMin: number;
@@ -53,7 +53,7 @@ export class BlockingSimulation {
   readonly taken: string[] = [];
   /** Pops that may have taken something without anybody getting it. */
   #unknown = 0;
-  readonly #doors = new Map<SimProcess, Door>();
+  readonly #frontEnds = new Map<SimProcess, FrontEnd>();
   readonly #rng: SeededRng;
   readonly #kind: QueueKind;
   #elements = 0;
@@ -72,32 +72,32 @@ export class BlockingSimulation {
       .replace(/\bE\b/g, () => `element${this.#elements++}`);
   }
 
-  #on({ process, node }: SimMember, work: (door: Door) => Promise<void>): void {
+  #on({ process, node }: SimMember, work: (frontEnd: FrontEnd) => Promise<void>): void {
     if (process === undefined || node === undefined) {
       return;
     }
-    if (!this.#doors.has(process)) {
+    if (!this.#frontEnds.has(process)) {
       const data = createExecutor(node as never, this.#rng, process.clock, scriptRuntime);
       const blocked = new BlockedClients(data, process.clock);
-      const door = { process, data, blocked, failedWaits: 0, hasGap: false };
+      const frontEnd = { process, data, blocked, failedWaits: 0, hasGap: false };
       data.changes.subscribe(({ isGap = false }) => {
-        door.hasGap ||= isGap;
+        frontEnd.hasGap ||= isGap;
       });
-      this.#doors.set(process, door);
+      this.#frontEnds.set(process, frontEnd);
     }
-    process.run(() => void work(this.#doors.get(process) as Door).catch(errorReplyOf));
+    process.run(() => void work(this.#frontEnds.get(process) as FrontEnd).catch(errorReplyOf));
   }
 
   wait(member: SimMember): void {
     const line = this.#draw(this.#kind.waits);
-    this.#on(member, async (door) => {
+    this.#on(member, async (frontEnd) => {
       const command = commandOf(line);
       const wait = commands.get(command.name)?.waits?.(command.args) as Wait;
       const takenMin = wait.isExact === true ? (wait.wanted as number) : 1;
-      const waiter = { caller: nobody, door, keys: wait.keys.map(fromUtf8), takenMin };
+      const waiter = { caller: nobody, frontEnd, keys: wait.keys.map(fromUtf8), takenMin };
       this.waiters.add(waiter);
-      const reply = await door.blocked.run(waiter, command, wait);
-      door.failedWaits += reply instanceof ErrorReply ? 1 : 0;
+      const reply = await frontEnd.blocked.run(waiter, command, wait);
+      frontEnd.failedWaits += reply instanceof ErrorReply ? 1 : 0;
       this.waiters.delete(waiter);
       if (!line.includes("MOVE")) {
         this.taken.push(...elementsIn(plain(reply ?? null)));
@@ -123,11 +123,12 @@ export class BlockingSimulation {
   takeExcuses(): number {
     let count = this.#unknown;
     this.#unknown = 0;
-    for (const door of this.#doors.values()) {
-      const putsBack = door.process.alive && !door.hasGap && this.#kind.staysPending !== true;
-      count += putsBack ? 0 : door.failedWaits;
-      door.failedWaits = 0;
-      door.hasGap = false;
+    for (const frontEnd of this.#frontEnds.values()) {
+      const putsBack =
+        frontEnd.process.alive && !frontEnd.hasGap && this.#kind.staysPending !== true;
+      count += putsBack ? 0 : frontEnd.failedWaits;
+      frontEnd.failedWaits = 0;
+      frontEnd.hasGap = false;
     }
     return count;
   }
@@ -136,7 +137,7 @@ export class BlockingSimulation {
   leave(): void {
     if (this.waiters.size > 0) {
       const waiter = pick(this.#rng, [...this.waiters]);
-      waiter.door.process.run(() => waiter.door.blocked.forget(waiter));
+      waiter.frontEnd.process.run(() => waiter.frontEnd.blocked.forget(waiter));
     }
   }
 }
