@@ -133,7 +133,7 @@ it("serves its first script, password and WebSocket while its package is replace
   const parent = await temporaryDirectory();
   const installed = join(parent, "quorate");
   const late = ["node_modules/bcryptjs", "node_modules/wasmoon-lua5.1"];
-  for (const path of ["bin", "dist/cli", "package.json", ...late]) {
+  for (const path of ["bin", "dist/cli", "dist/base", "package.json", ...late]) {
     cpSync(join(root, path), join(installed, path), { recursive: true });
   }
   symlinkSync(join(root, "node_modules"), join(parent, "node_modules"));
