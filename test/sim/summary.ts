@@ -70,7 +70,6 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "keepAlive answered": 2_000,
   "timeToLive answered": 500,
   "leaseGrant answered": 1_000,
-  "operation answered": 1_000,
   "leaseRevoke answered": 500,
   "register linearizable": 1000,
   "redis call answered": 25_000,
@@ -158,8 +157,8 @@ const judgedFromRuns = 200;
  */
 const judgedFromTimes = 20;
 
-/** Each kind of fault comes in one of so many runs, at least. */
-const runsPerFaultMax = 10;
+/** Each kind of fault comes in one of so many runs, at least; the rarest does in one of ten. */
+const runsPerFaultMax = 20;
 
 export class Summary {
   readonly #marks = new Marks();

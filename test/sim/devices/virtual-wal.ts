@@ -226,7 +226,10 @@ export class VirtualWal implements Wal {
   readonly #encoder = new BatchEncoder();
   readonly #identity: WalIdentity;
   readonly #segments: OpenSegment[];
-  /** The contents of files that have left the log. No later process looks at them either. */
+  /**
+   * The contents of files that have left the log. They are written over, as 0.2.0 did, since the
+   * reader must tell such a segment's old records from its new ones.
+   */
   readonly #spares: Uint8Array[] = [];
   readonly #version: SegmentVersion;
   #position: WritePosition;
