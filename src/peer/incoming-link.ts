@@ -126,15 +126,20 @@ export class IncomingLink {
         this.#onRequest(body);
         return;
       case frameKinds.ping:
-        // Refused when it calls again: a link made before the removal must not outlive it.
-        if (this.#context.handlers.isRemoved(this.#from)) {
-          this.#frames.destroy();
-          return;
-        }
-        this.#frames.send(frameHead(frameKinds.pong), [body.subarray(0, 4)], false);
+        this.#onPing(body);
         return;
       default:
         throw new DecodeError(`frame of kind ${kind} where it does not belong`);
+    }
+  }
+
+  /** A link must not outlive the reason to accept it. The peer learns why when it calls again. */
+  #onPing(body: Uint8Array): void {
+    const { handlers } = this.#context;
+    if (handlers.isRemoved(this.#from) || handlers.isOutdated(this.#from)) {
+      this.#frames.destroy();
+    } else {
+      this.#frames.send(frameHead(frameKinds.pong), [body.subarray(0, 4)], false);
     }
   }
 

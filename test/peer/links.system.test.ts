@@ -238,6 +238,17 @@ describe("the handshake", () => {
     await until(() => a.refused.includes("removed"));
     expect(b.network.links()).toEqual([]);
   });
+
+  test("a member that turns out to be too old is cut off, though it only pings", async () => {
+    const outdated = new Set<MemberId>();
+    const a = await startMember(1);
+    const b = await startMember(2, { overrides: { isOutdated: (id) => outdated.has(id) } });
+    introduce(a, b);
+    await connected(a, b);
+    outdated.add(a.id);
+    await until(() => a.refused.length > 0);
+    expect(a.refused[0]).toBe("protocolVersion");
+  });
 });
 
 describe("nonsense on a link", () => {
