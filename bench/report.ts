@@ -82,16 +82,16 @@ function besideEtcd(members: number): string {
 }
 
 function besidePeer(name: string): string {
+  const rows = protocolRows.filter(({ peer }) => peer === name);
+  const sizes = ["One member", "Three members"].slice(0, rows[0]?.perSecond.length);
   return table(
-    ["Row", "One member", "Three members", `${name}, per second`, "Version"],
-    protocolRows
-      .filter(({ peer }) => peer === name)
-      .map(({ row, peerPerSecond, perSecond, run }) => [
-        row,
-        ...perSecond.map((rate) => `${times(rate / peerPerSecond)} (${whole(rate)})`),
-        whole(peerPerSecond),
-        run.version,
-      ]),
+    ["Row", ...sizes, `${name}, per second`, "Version"],
+    rows.map(({ row, peerPerSecond, perSecond, run }) => [
+      row,
+      ...perSecond.map((rate) => `${times(rate / peerPerSecond)} (${whole(rate)})`),
+      whole(peerPerSecond),
+      run.version,
+    ]),
   );
 }
 
@@ -187,10 +187,14 @@ function headline(): string {
     ...etcdRows.filter(({ keys, run }) => keys === run.options.keys),
     ...protocolRows
       .filter(({ peer }) => peer !== emulators[1])
-      .flatMap(({ row, perSecond: [one, three], peerPerSecond, run }) => [
-        { row, nodes: 1, ratio: one / peerPerSecond, run },
-        { row, nodes: 3, ratio: three / peerPerSecond, run },
-      ]),
+      .flatMap(({ row, perSecond, peerPerSecond, run }) =>
+        perSecond.map((rate, at) => ({
+          row,
+          nodes: at === 0 ? 1 : 3,
+          ratio: rate / peerPerSecond,
+          run,
+        })),
+      ),
   ];
   const rows = Object.entries(headlineRows).map(([title, name]) => {
     const own = [1, 3].map((members) => {
@@ -213,6 +217,12 @@ const blocks = [
   "Pairs are Quorate / etcd. The number in a row's name is that of the requests in flight.",
   ...["### Three members", besideEtcd(3), "### One member", besideEtcd(1)],
   ...["## Beside Redis", besidePeer("redis-server")],
+  "## Beside Redis with two replicas",
+  "Its clients send `WAITAOF 1 1 0` behind each write or pipeline. Compare it with three members.",
+  besidePeer("replicated redis-server"),
+  "## Beyond memory, beside Kvrocks",
+  "Two million expiring keys, 256 MiB of cache, and synced writes. The page cache holds the files.",
+  besidePeer("kvrocks"),
   ...["## Beside Memcached", besidePeer("memcached")],
   ...emulators.flatMap((name) => [
     `## DynamoDB's API beside ${name}`,

@@ -7,8 +7,8 @@
 //   npm run bench -- --nodes=3 --rounds=5 --seconds=2 --rows="put, 100,range" --keys=100000 --json
 //
 // `--rows` takes names of rows, and words that names have. Without it h2load checks the figures,
-// and the rows of Redis and Memcached clients follow (redis/comparison.ts), then those of DynamoDB
-// clients (dynamodb/comparison.ts). `--rows=DynamoDB`, or `npm run bench:dynamodb`, chooses these.
+// and three groups follow, which `--rows` chooses by these names: `Redis`, with Memcached
+// (redis/comparison.ts), `Kvrocks` (redis/beyond-memory.ts) and `DynamoDB` (dynamodb/comparison.ts).
 // `--all` adds the rows with a million keys and a restart (storage/million.ts), large deletions and
 // many leases (storage/bulk.ts), the comparison with what is possible (etcd/limits.ts) and the
 // curves (etcd/scaling.ts):
@@ -26,7 +26,9 @@ import { measureBulk } from "./storage/bulk.ts";
 import { measureDynamoDb } from "./dynamodb/comparison.ts";
 import { peerVersions } from "./dynamodb/peers.ts";
 import { clientRows } from "./etcd/client-rows.ts";
-import { measureProtocols } from "./redis/comparison.ts";
+import { measureBeyondMemory } from "./redis/beyond-memory.ts";
+import { measureProtocols, redisVersion } from "./redis/comparison.ts";
+import { kvrocksVersion } from "./redis/kvrocks-server.ts";
 import { firstPuts, firstWatches, measureFirstSeconds } from "./etcd/first-seconds.ts";
 import { measureLimits, withH2load } from "./etcd/limits.ts";
 import { measure, type RowFigures, systemNames, withSystems } from "./harness/measure.ts";
@@ -66,10 +68,10 @@ function readOptions(): Options {
   };
 }
 
-const dynamoDbRows = "DynamoDB";
+const groups = ["Redis", "Kvrocks", "DynamoDB"] as const;
 
-function wantsDynamoDb({ only }: Options): boolean {
-  return only.length === 0 || only.includes(dynamoDbRows);
+function wants({ only }: Options, group: (typeof groups)[number]): boolean {
+  return only.length === 0 || only.includes(group);
 }
 
 /** What a client costs is another question than what a store does: asked only by name. */
@@ -81,9 +83,12 @@ function chosenRows(only: readonly string[]): readonly Row[] {
       only.length === 0 ||
       only.some((part) => (isNamed(part) ? name === part : name.includes(part))),
   );
-  if (chosen.length === 0 && !only.includes(dynamoDbRows)) {
-    const names = [...known.map(({ name }) => name), dynamoDbRows];
+  if (chosen.length === 0 && !groups.some((group) => only.includes(group))) {
+    const names = [...known.map(({ name }) => name), ...groups];
     throw new Error(`no such row; there are: ${names.join(", ")}`);
+  }
+  if (only.includes("Kvrocks") && kvrocksVersion() === undefined) {
+    throw new Error("kvrocks is not on the PATH");
   }
   return chosen;
 }
@@ -100,7 +105,9 @@ function describeMachine(options: Options, hasEtcdRows: boolean): string {
     ...(hasEtcdRows && systemNames.includes("etcd")
       ? [etcdVersion().replace(" Version:", "")]
       : []),
-    ...(wantsDynamoDb(options) ? [...peerVersions()].map((peer) => peer.join(" ")) : []),
+    ...(wants(options, "Redis") && redisVersion() ? [`Redis ${redisVersion()}`] : []),
+    ...(wants(options, "Kvrocks") && kvrocksVersion() ? [`Kvrocks ${kvrocksVersion()}`] : []),
+    ...(wants(options, "DynamoDB") ? [...peerVersions()].map((peer) => peer.join(" ")) : []),
   ];
   const beside = peers.length === 0 ? "" : `, beside ${peers.join(", ")}`;
   const memory = Math.round(totalmem() / 2 ** 30);
@@ -151,8 +158,9 @@ async function main(): Promise<void> {
     stores: large?.stores ?? [],
     bulk: options.all ? await measureBulk(options.rounds) : [],
     protocols: [
-      ...(options.only.length === 0 ? await measureProtocols(options) : []),
-      ...(wantsDynamoDb(options) ? await measureDynamoDb(options) : []),
+      ...(wants(options, "Redis") ? await measureProtocols(options) : []),
+      ...(wants(options, "Kvrocks") && kvrocksVersion() ? await measureBeyondMemory(options) : []),
+      ...(wants(options, "DynamoDB") ? await measureDynamoDb(options) : []),
     ],
     limits: options.all
       ? await measureLimits(options.rounds, options.seconds)

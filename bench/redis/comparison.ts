@@ -7,13 +7,17 @@
 // round by round; the figures are medians. Before a row, each system serves it for some seconds:
 // one runs compiled code at once, the others once they have been used.
 
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 import {
   isMemcachedInstalled,
   MemcachedServer,
 } from "../../test/protocols/memcached/compare/peers.ts";
-import { isRedisInstalled, RedisServer } from "../../test/protocols/redis/compare/redis-server.ts";
+import {
+  isRedis70,
+  isRedisInstalled,
+  RedisServer,
+} from "../../test/protocols/redis/compare/redis-server.ts";
 import { ClusterProcesses } from "../../test/support/processes.ts";
 import { measureConnecting, reconnectingClients } from "./connecting.ts";
 import { type JobStep, jobSteps, measureJobs } from "./job-queues.ts";
@@ -21,6 +25,7 @@ import { alternate } from "../harness/measure.ts";
 import { measureMemcached, type MemcachedLoad } from "./memcached-clients.ts";
 import { queueClients, queueLoads } from "./queues.ts";
 import { redisBenchmark, type RedisClients } from "./redis-benchmark.ts";
+import { measureReplicatedSets, startReplicated } from "./replicated.ts";
 import { sharedLoads } from "./shared-connections.ts";
 import { leaderFirst } from "../harness/systems.ts";
 import { workerLoads } from "./workers.ts";
@@ -40,14 +45,31 @@ export const redisFlags: readonly string[] = [
 /** Requests or jobs a second in one row. */
 export interface ProtocolFigures {
   readonly row: string;
-  readonly peer: "redis-server" | "memcached" | "dynalite" | "dynoxide";
+  readonly peer:
+    | "redis-server"
+    | "replicated redis-server"
+    | "kvrocks"
+    | "memcached"
+    | "dynalite"
+    | "dynoxide";
   readonly peerPerSecond: number;
-  /** Of one member, and of the leader of three. */
-  readonly perSecond: readonly [number, number];
+  /** Of one member, and of the leader of three where that was measured. */
+  readonly perSecond: readonly [number] | readonly [number, number];
 }
 
+const random = "__rand_int__";
+const countWithExpiry = "redis.call('incr', KEYS[1]) return redis.call('expire', KEYS[1], 600)";
+
+/** How redis-benchmark is told to send them. */
+const commands = {
+  set: ["-t", "set", "-d", "256"],
+  get: ["-t", "get", "-d", "256"],
+  zadd: ["zadd", "bench:scores", random, `member:${random}`],
+  "script of two calls": ["eval", countWithExpiry, "1", `count:${random}`],
+};
+
 interface Load extends RedisClients {
-  readonly command: "set" | "get";
+  readonly command: keyof typeof commands;
   /** A second on redis-server, roughly: how many requests make a round. */
   readonly perSecond: number;
 }
@@ -71,6 +93,13 @@ const loads: readonly Load[] = [
   { command: "get", clients: 1, pipeline: 1, perSecond: 19_000 },
   { command: "get", clients: 50, pipeline: 1, perSecond: 39_000 },
   { command: "get", clients: 50, pipeline: 16, perSecond: 378_000 },
+  { command: "zadd", clients: 50, pipeline: 16, perSecond: 60_000 },
+  { command: "script of two calls", clients: 50, pipeline: 16, perSecond: 60_000 },
+];
+
+const replicatedLoads: readonly RedisClients[] = [
+  { clients: 50, pipeline: 1 },
+  { clients: 50, pipeline: 16 },
 ];
 
 const memcachedLoads: readonly MemcachedLoad[] = [
@@ -82,7 +111,7 @@ const memcachedLoads: readonly MemcachedLoad[] = [
 
 function measureRedis(port: number, load: Load, seconds: number, requestsMin = 1): Promise<number> {
   const requests = Math.max(requestsMin, Math.ceil(load.perSecond * seconds));
-  return redisBenchmark(port, load, requests, ["-t", load.command, "-d", "256", "-r", "100000"]);
+  return redisBenchmark(port, load, requests, ["-r", "100000", ...commands[load.command]]);
 }
 
 async function warmUpJobs(port: number, step: JobStep): Promise<void> {
@@ -138,11 +167,25 @@ async function compareRedis(compare: Compare, seconds: number): Promise<void> {
   );
 }
 
-/** Measures rows one by one, and hands each on when it is there. */
-export async function measureProtocols(
-  { rounds, seconds }: { readonly rounds: number; readonly seconds: number },
-  onFigures: (figures: ProtocolFigures) => void = () => undefined,
-): Promise<readonly ProtocolFigures[]> {
+async function compareReplicated(compare: Compare, seconds: number): Promise<void> {
+  await using running = new AsyncDisposableStack();
+  const primaryPort = await startReplicated(running, redisFlags);
+  const peer = { name: "replicated redis-server", port: primaryPort } as const;
+  for (const load of replicatedLoads) {
+    const row = redisRow("set on a majority", load.clients, load.pipeline);
+    await compare(row, peer, (port) =>
+      measureReplicatedSets(port, load, seconds, port === primaryPort),
+    );
+  }
+}
+
+export async function measureProtocols({
+  rounds,
+  seconds,
+}: {
+  readonly rounds: number;
+  readonly seconds: number;
+}): Promise<readonly ProtocolFigures[]> {
   const all: ProtocolFigures[] = [];
   // What other rows have written would still be on its way to the disk, and slow down each write.
   await run("sync", []);
@@ -151,15 +194,18 @@ export async function measureProtocols(
   const clusterPorts = await Promise.all([one, three].map(leaderPortOf));
 
   const compare: Compare = async (row, { name, port }, measureRate, warmUp) => {
+    process.stderr.write(`${row}\n`);
     const rates = await alternate([port, ...clusterPorts], rounds, measureRate, warmUp);
     const [peerPerSecond, ofOne, ofThree] = rates as [number, number, number];
-    const figures = { row, peer: name, peerPerSecond, perSecond: [ofOne, ofThree] } as const;
-    all.push(figures);
-    onFigures(figures);
+    all.push({ row, peer: name, peerPerSecond, perSecond: [ofOne, ofThree] });
   };
 
   if (isRedisInstalled()) {
     await compareRedis(compare, seconds);
+    // WAITAOF came with 7.2.
+    if (!isRedis70) {
+      await compareReplicated(compare, seconds);
+    }
   }
   if (isMemcachedInstalled()) {
     await using memcached = await MemcachedServer.start();
@@ -172,6 +218,11 @@ export async function measureProtocols(
   return all;
 }
 
+/** Undefined if it is not on the PATH. */
+export function redisVersion(): string | undefined {
+  return / v=(\S+)/.exec(String(spawnSync("redis-server", ["--version"]).stdout))?.[1];
+}
+
 /** One row as a line of text. */
 export function describeProtocolRow({
   row,
@@ -179,8 +230,8 @@ export function describeProtocolRow({
   peerPerSecond,
   perSecond,
 }: ProtocolFigures): string {
-  const cells = ["1 member", "3 members"].map((name, at) => {
-    const rate = perSecond[at] as number;
+  const cells = perSecond.map((rate, at) => {
+    const name = at === 0 ? "1 member" : "3 members";
     return `${name} ${Math.round(rate)}/s (${(rate / peerPerSecond).toFixed(2)}x)`;
   });
   return `${row}: ${peer} ${Math.round(peerPerSecond)}/s, ${cells.join(", ")}`;
