@@ -170,6 +170,7 @@ const headlineRows = {
   "etcd put, 100 in flight": "put, 100",
   "etcd linearizable read, 100 in flight": "linearizable range, 100",
   "Redis `SET`, 50 clients": "Redis set, 50 clients",
+  "The same, beside Redis with two replicas and `WAITAOF`": "Redis set on a majority, 50 clients",
   "Redis `GET`, 50 clients": "Redis get, 50 clients",
   "Redis `GET`, 1 client": "Redis get, 1 client",
   "Redis scripts: BullMQ jobs done": "jobs of BullMQ, done",
@@ -221,7 +222,7 @@ const blocks = [
   "Its clients send `WAITAOF 1 1 0` behind each write or pipeline. Compare it with three members.",
   besidePeer("replicated redis-server"),
   "## Beyond memory, beside Kvrocks",
-  "Two million expiring keys, 256 MiB of cache, and synced writes. The page cache holds the files.",
+  "Two million expiring keys, 256 MiB of cache, and synced writes.",
   besidePeer("kvrocks"),
   ...["## Beside Memcached", besidePeer("memcached")],
   ...emulators.flatMap((name) => [

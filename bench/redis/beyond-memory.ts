@@ -1,5 +1,5 @@
 // One member beside Kvrocks, with several times as much data as either may cache. The system's page
-// cache still holds the files, so the rows show what a miss costs the server, not the disk.
+// cache is not limited, so the rows show what a miss costs the server more than the disk.
 
 import { randomBytes } from "node:crypto";
 import { encodeLines } from "../../test/protocols/redis/compare/connection.ts";
