@@ -20,6 +20,15 @@ export function promotedBytesOf(run: () => void): number {
   return getHeapStatistics().used_heap_size - before;
 }
 
+/** The size of all buffers that something still refers to. */
+export function reachableBufferBytes(): number {
+  const collect = collector();
+  collect();
+  // Another thread frees buffers, and only the next collection waits for it.
+  collect();
+  return process.memoryUsage().arrayBuffers;
+}
+
 /** How many of them survive a full garbage collection. */
 export async function countReachable(references: readonly WeakRef<object>[]): Promise<number> {
   // A weak reference holds on until the end of the turn in which it was made.

@@ -18,6 +18,7 @@ import {
 } from "../../../src/wire/index.ts";
 import { control, printed, RunningControl } from "../../support/control.ts";
 import { ClusterProcesses, type MemberProcess } from "../../support/processes.ts";
+import { reachableBufferBytes } from "../../support/reachable.ts";
 import { EtcdServer, etcdInstalled, restoreIntoEtcd } from "./etcd-tools.ts";
 
 const keys = 100_000;
@@ -256,22 +257,20 @@ test("a server writes a large history with a few megabytes at a time", async () 
   const rows = 16_000;
   let mostBytes = 0;
   let writtenBytes = 0;
-  const look = (): void => {
-    mostBytes = Math.max(mostBytes, process.memoryUsage().arrayBuffers);
-  };
   const empty = async function* (): AsyncGenerator<readonly Row[]> {};
   const history = async function* (): AsyncGenerator<readonly HistoryRow[]> {
     for (let revision = 2; revision < rows + 2; revision++) {
       yield [{ revision, sub: 0, isTombstone: false, keyValue: value }];
-      look();
+      if (revision % 500 === 0) {
+        mostBytes = Math.max(mostBytes, reachableBufferBytes());
+      }
     }
   };
-  const before = process.memoryUsage().arrayBuffers;
+  const before = reachableBufferBytes();
   const sizeBytes = await writeSnapshot(
     {
       write: (_, bytes) => {
         writtenBytes += bytes.length;
-        look();
         return Promise.resolve();
       },
     },
@@ -294,6 +293,5 @@ test("a server writes a large history with a few megabytes at a time", async () 
   );
   expect(writtenBytes).toBe(sizeBytes);
   expect(sizeBytes).toBeGreaterThan(1_000_000_000);
-  // What waits for the collector counts, too.
-  expect(mostBytes - before).toBeLessThan(250_000_000);
+  expect(mostBytes - before).toBeLessThan(32_000_000);
 }, 120_000);
