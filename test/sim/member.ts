@@ -163,11 +163,6 @@ export class SimMember {
     return this.#metrics.read("etcd_server_proposals_pending");
   }
 
-  /** For how long this node has held entries back, since compaction was behind. */
-  get compactionWaitMs(): number {
-    return 1000 * this.#metrics.total("quorate_compaction_wait_seconds_total");
-  }
-
   /** Old revisions are being taken out of its store. */
   get isCompacting(): boolean {
     try {

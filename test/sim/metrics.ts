@@ -1,4 +1,4 @@
-// The simulator's metrics: gauges and plain counters can be read at once; the rest is discarded.
+// The simulator's metrics: gauges can be read synchronously, and the rest is discarded.
 
 import { Counter, MetricsRegistry } from "../../src/base/index.ts";
 import type { GaugeFamily } from "../../src/base/index.ts";
@@ -11,14 +11,9 @@ class SimGauge extends Counter {
 
 export class SimMetrics extends MetricsRegistry {
   readonly #gauges = new Map<string, SimGauge>();
-  readonly #counters = new Map<string, Counter>();
   readonly #collectors: (() => void)[] = [];
   /** How many collectors were there before a gauge: the next one sets it. */
   readonly #collectorsBefore = new Map<string, number>();
-
-  override counter(name: string): Counter {
-    return this.#counters.getOrInsert(name, new Counter());
-  }
 
   /** All labels share one series. */
   override gaugeFamily(name: string): GaugeFamily {
@@ -30,10 +25,6 @@ export class SimMetrics extends MetricsRegistry {
 
   override onCollect(collect: () => void): void {
     this.#collectors.push(collect);
-  }
-
-  total(name: string): number {
-    return this.#counters.get(name)?.value ?? 0;
   }
 
   read(name: string): number {

@@ -254,7 +254,6 @@ export class Simulation {
     const fromMs = scheduler.nowMs;
     this.#redis?.healed();
     const probes = this.#healed.map((member, i) => this.#probe(member, i));
-    const waitedMs = this.#healed.map((member) => member.compactionWaitMs);
     // A short run stays short in this as well.
     await world.run(fromMs + Math.min(answerWithinMs / 3, this.#options.faultSecs * 1000));
     for (const client of this.#clients) {
@@ -268,12 +267,6 @@ export class Simulation {
       watcher.settle();
     }
     await world.run(fromMs + answerWithinMs);
-    if (!probes.every((probe) => probe.isDone())) {
-      // With caches far below a real member's, compaction may be slower than the clients.
-      // A follower then holds entries back by design, and is given that time again, once.
-      const heldMs = this.#healed.map((member, i) => member.compactionWaitMs - (waitedMs[i] ?? 0));
-      await world.run(scheduler.nowMs + Math.max(0, ...heldMs));
-    }
     if (!this.#hasQuorum()) {
       world.marks.hit("no quorum left");
       return;

@@ -18,6 +18,8 @@ import { seekNewest } from "../history/versions.ts";
 const joinedBlocksMax = 8;
 /** Less than a scan reads ahead, since the neighbours come on top. */
 const aheadBytesMax = 1024 * 1024;
+/** Events of further blocks that are looked up along with one. Each may need a page in memory. */
+const aheadEventsMax = 64;
 
 export class Sweep {
   readonly #state: StoreState;
@@ -60,10 +62,12 @@ export class Sweep {
     }
     const entry = history.entryAt(key);
     if (history.cached(entry, false) === undefined) {
-      this.#readAhead(entry, aheadBytes);
+      for (const needed of this.#entriesAhead(entry, aheadBytes)) {
+        history.cached(needed);
+      }
     }
     const [block] = this.#blocksOf([entry]) as [HistoryBlock];
-    const sweptBytes = this.#isSettled(block) ? this.#rewrite(entry, block) : 0;
+    const sweptBytes = this.#isSettled(block) ? this.#rewrite(entry, block, aheadBytes) : 0;
     this.#from = positionKey(entry.revision, entry.sub + 1);
     if (!this.hasWork) {
       this.#later = undefined;
@@ -71,8 +75,11 @@ export class Sweep {
     return sweptBytes;
   }
 
-  /** Asks for what the sweep needs next, from the block of `first` on. */
-  #readAhead(first: BlockEntry, aheadBytes: number): void {
+  /**
+   * What the sweep needs next, from the block of `first` on. Nothing may be wanted yet, since a
+   * search of the tree throws then.
+   */
+  #entriesAhead(first: BlockEntry, aheadBytes: number): readonly BlockEntry[] {
     const { history } = this.#state;
     const needed: BlockEntry[] = [];
     let next: Uint8Array | undefined = positionKey(first.revision, first.sub);
@@ -86,10 +93,7 @@ export class Sweep {
       needed.push(entry, ...this.#neighbours(entry, 0));
       next = findHidden(history.tree, positionKey(entry.revision, entry.sub + 1));
     }
-    // Only now, since a search of the tree throws when anything is wanted.
-    for (const entry of needed) {
-      history.cached(entry);
-    }
+    return needed;
   }
 
   /** All that are missing are asked for together. */
@@ -151,10 +155,33 @@ export class Sweep {
     return indexes;
   }
 
+  /**
+   * As `#alive`, for one block. If it misses pages, those of the next blocks are asked for too:
+   * with few events in a block, each would otherwise wait for the disk on its own.
+   */
+  #aliveIn(entry: BlockEntry, block: HistoryBlock, aheadBytes: number): readonly number[] {
+    const { history, pager } = this.#state;
+    const alive = this.#unmarked(entry, block) ?? this.#newest(block);
+    if (pager.takeMissing() === undefined) {
+      return alive;
+    }
+    const [entries, blocks] = [[entry], [block]];
+    let leftEvents = aheadEventsMax;
+    for (const other of this.#entriesAhead(entry, aheadBytes).slice(1)) {
+      const cached = history.cached(other, false);
+      if (cached !== undefined && this.#isSettled(cached) && cached.count <= leftEvents) {
+        entries.push(other);
+        blocks.push(cached);
+        leftEvents -= cached.count;
+      }
+    }
+    return this.#alive(entries, blocks)[0] as readonly number[];
+  }
+
   /** Returns the size of the blocks that it has replaced. */
-  #rewrite(entry: BlockEntry, block: HistoryBlock): number {
+  #rewrite(entry: BlockEntry, block: HistoryBlock, aheadBytes: number): number {
     const { history } = this.#state;
-    const [alive] = this.#alive([entry], [block]) as [readonly number[]];
+    const alive = this.#aliveIn(entry, block, aheadBytes);
     const parts = [{ entry, block, alive }];
     if (alive.length > 0) {
       const neighbours = this.#neighbours(entry, sizeOf(block, alive));

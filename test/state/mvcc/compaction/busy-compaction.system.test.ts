@@ -116,6 +116,33 @@ it("reads newer history once where it has forgotten its marks, not for each even
   expect(readAll()).toEqual(pairs);
 });
 
+it("loads the pages for many blocks together where it has forgotten its marks", () => {
+  const cold = new ColdStore({
+    memoryBudgetBytes: 2 * mebibyte,
+    pageSizeBytesMax: 256,
+    blockSizeBytesTarget: 256,
+    redoSizeBytesMax: 0,
+  });
+  const keys = 2_000;
+  for (let at = 0; at < 2 * keys; at++) {
+    cold.put(String((at * 1_931) % keys).padEnd(40, "x"), new Uint8Array(300));
+  }
+  cold.checkpoint();
+  cold.store.compact(cold.store.revision);
+  stepUntilItWaits(cold);
+  cold.checkpoint();
+  expect(cold.store.compactedVersions).toBe(0);
+  cold.reopen();
+  cold.loads.rounds = 0;
+  while (cold.store.compactionPending) {
+    stepUntilItWaits(cold);
+    cold.checkpoint();
+  }
+  expect(cold.store.compactedVersions).toBe(keys);
+  // Each block has one event, and would take a round of its own.
+  expect(cold.loads.rounds).toBeLessThan(keys / 3);
+});
+
 it.each([
   [mebibyte / 2, 8_000],
   [2 * mebibyte, 64_000],
