@@ -134,6 +134,10 @@ function chooseFaults(seed: number, rng: SeededRng, leaseReads: boolean): FaultK
       ? rng.below(100) < percent
       : new SeededRng(seed, later.stream).below(later.oneIn) === 0;
   });
+  // It is possible only while no other disk is damaged, so it is chosen more often.
+  if (!chosen.includes("stateRot") && new SeededRng(seed, 97).below(3) === 0) {
+    chosen.push("stateRot");
+  }
   return none ? [] : chosen;
 }
 

@@ -157,8 +157,8 @@ const judgedFromRuns = 200;
  */
 const judgedFromTimes = 20;
 
-/** Each kind of fault comes in one of so many runs, at least; the rarest does in one of ten. */
-const runsPerFaultMax = 20;
+/** Each kind of fault comes in one of so many runs, at least. */
+const runsPerFaultMax = 10;
 
 export class Summary {
   readonly #marks = new Marks();
