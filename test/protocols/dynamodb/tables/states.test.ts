@@ -38,6 +38,25 @@ test("whoever was refused an item of a new table is told that it is CREATING", a
   await tables.call("PutItem", { TableName, Item: Key });
 });
 
+test("the stream of a new table is ENABLING, without a shard, until the table is active", async () => {
+  const tables = await VirtualTables.start(1);
+  const { TableDescription } = await tables.call<{ TableDescription: { LatestStreamArn: string } }>(
+    "CreateTable",
+    {
+      ...tableOf(TableName),
+      StreamSpecification: { StreamEnabled: true, StreamViewType: "KEYS_ONLY" },
+    },
+  );
+  const stream = { StreamArn: TableDescription.LatestStreamArn };
+  expect(await tables.call("DescribeStream", stream)).toMatchObject({
+    StreamDescription: { StreamStatus: "ENABLING", Shards: [] },
+  });
+  await tables.describe(TableName);
+  expect(await tables.call("DescribeStream", stream)).toMatchObject({
+    StreamDescription: { StreamStatus: "ENABLED", Shards: [{ ShardId: expect.any(String) }] },
+  });
+});
+
 test("a waiter finds a new table active at once, and can use it through any member", async () => {
   const tables = await VirtualTables.start(3);
   await tables.call("CreateTable", tableOf(TableName));

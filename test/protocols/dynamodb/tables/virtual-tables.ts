@@ -5,6 +5,7 @@ import type { Input } from "../../../../src/protocols/dynamodb/context.ts";
 import { DynamoDbExecutor } from "../../../../src/protocols/dynamodb/executor.ts";
 import { backupOperations } from "../../../../src/protocols/dynamodb/operations/backups/index.ts";
 import { itemOperations } from "../../../../src/protocols/dynamodb/operations/items/index.ts";
+import { streamOperations } from "../../../../src/protocols/dynamodb/operations/streams/index.ts";
 import { catalogOperations } from "../../../../src/protocols/dynamodb/operations/tables/index.ts";
 import { type RecordKind, rangeOfPrefix, recordKey } from "../../../../src/state/tables/index.ts";
 import { VirtualCluster } from "../../../node/virtual-cluster.ts";
@@ -12,7 +13,12 @@ import type { SimMember } from "../../../sim/member.ts";
 import type { SimOptions } from "../../../sim/options.ts";
 import type { Described } from "./requests.ts";
 
-const handlers = { ...backupOperations, ...catalogOperations, ...itemOperations };
+const handlers = {
+  ...backupOperations,
+  ...catalogOperations,
+  ...itemOperations,
+  ...streamOperations,
+};
 
 export class VirtualTables {
   readonly cluster: VirtualCluster;
