@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { ClusterTables } from "../../../../src/ctl/transfer/dynamodb/cluster-tables.ts";
+import { deleteTable } from "../../../protocols/dynamodb/stream-reader.ts";
 import { type Json, sharedDynamoDb, startDynamoDb } from "../../../protocols/dynamodb/support.ts";
 import { control, printed } from "../../../support/control.ts";
 import {
@@ -95,10 +96,7 @@ it("is of one moment, although all items change and the table is deleted", async
   const [db, TableName, file] = [member(), "Moving", join(scratchFolder(), "table.jsonl")];
   await createTable(db, tableOf(TableName));
   await putAll(db, TableName, largeItems);
-  const changes = [
-    () => putAll(db, TableName, itemsOf(200)),
-    () => db.call("DeleteTable", { TableName }),
-  ];
+  const changes = [() => putAll(db, TableName, itemsOf(200)), () => deleteTable(db, TableName)];
   beforePages(async (page) => changes[page]?.());
   const { out } = await transfer(db, "export", [TableName, `--output=${file}`]);
   expect(out).toBe(`120 items exported to ${file}\n`);
