@@ -6,12 +6,8 @@
 import { noLease, utf8 } from "../../src/base/index.ts";
 import { decodeMeta } from "../../src/state/mvcc/recovery/checkpoint.ts";
 import type { RangeQuery, Store } from "../../src/state/mvcc/contract.ts";
-import {
-  mainRecords,
-  MissingRecords,
-  Recovery,
-  storeConfigDefault,
-} from "../../src/state/mvcc/index.ts";
+import { mainRecords, Recovery, storeConfigDefault } from "../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../src/state/paging/index.ts";
 import type { BatchOperation, Row } from "../../src/storage/engine/engine.ts";
 
 const keyCount = Number.parseInt(process.argv[2] ?? "100000", 10);

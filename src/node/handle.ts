@@ -30,7 +30,8 @@ import type {
 import type { Operation } from "../state/apply/operation.ts";
 import type { AuthReader } from "../state/auth/index.ts";
 import type { Member } from "../state/membership/index.ts";
-import type { KeyRange, PinnedReader, ReadSteps, StoreReader } from "../state/mvcc/contract.ts";
+import type { KeyRange, StoreReader } from "../state/mvcc/contract.ts";
+import type { PinnedReader, ReadSteps } from "../state/records/contract.ts";
 import type { DataReader, ExpiryHorizon, EvictionPolicy } from "../state/keyspace/index.ts";
 import type { WatchNotice, WatchOptions, WatchStream } from "../state/watch/contract.ts";
 

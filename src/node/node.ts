@@ -49,6 +49,7 @@ import { type Leadership, makeLeadership } from "./members/leadership.ts";
 import { type LearnerPromotion, makeLearnerPromotion } from "./members/learner-promotion.ts";
 import { makeMembershipService, type MembershipService } from "./members/membership-service.ts";
 import { makeMetrics, statusOf } from "./metrics/node-status.ts";
+import { DataMigration } from "./migration/data-migration.ts";
 import { forwardedCall } from "./peers/forwarding.ts";
 import { makePeerExchange, type PeerCalls } from "./peers/make-peer-exchange.ts";
 import type { PeerExchange } from "./peers/peer-exchange.ts";
@@ -78,6 +79,7 @@ export class QuorateNode implements NodeHandle {
   readonly #replica: Replica;
   readonly #gate: ProposalGate;
   readonly #expiry: ExpiryService;
+  readonly #migration: DataMigration;
   readonly #startup: Startup;
   readonly #tokens: TokenUsers;
   readonly #leadership: Leadership;
@@ -108,7 +110,8 @@ export class QuorateNode implements NodeHandle {
     this.#gate = new ProposalGate(parts.proposer, this.features);
     this.peers = new ProtocolMessaging(parts);
     this.operations = new OperationProposer(parts, this.#gate, this.peers);
-    this.#expiry = new ExpiryService(parts, this.#gate);
+    this.#migration = new DataMigration(parts);
+    this.#expiry = new ExpiryService(parts, this.#gate, this.#migration.compaction);
     const { maintainer, quota, tableQuota, usage } = this.#expiry;
     this.dataQuota = quota;
     this.tableQuota = tableQuota;
@@ -124,7 +127,7 @@ export class QuorateNode implements NodeHandle {
     this.#space = makeSpaceMonitor(parts);
     const hasher = new Hasher(parts);
     this.maintenance = new MaintenanceService(parts, hasher, this.#space);
-    this.#integrity = new IntegrityChecks(parts, hasher, maintainer);
+    this.#integrity = new IntegrityChecks(parts, hasher, this.#migration.compaction);
     this.#disk = new DiskMonitor(parts, this.#leadership, registry);
     this.#exchange = makePeerExchange(parts, {
       features: this.features,
@@ -184,6 +187,7 @@ export class QuorateNode implements NodeHandle {
       this.#ticker.stop();
       this.#integrity.stop();
       this.#expiry.maintainer.stop();
+      this.#migration.stop();
       await this.#replica.stop();
       await snapshots.close();
       await network.close();
@@ -317,6 +321,7 @@ export class QuorateNode implements NodeHandle {
     this.#space.tick(nowMs);
     this.#disk.files.tick(nowMs);
     this.#expiry.tick(nowMs);
+    this.#migration.tick(nowMs);
     this.#integrity.tick(nowMs);
     this.#promotion.tick(nowMs);
     this.#exchange.tick(nowMs);

@@ -98,12 +98,12 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   readonly quotaBytes: number;
   /** History that is kept when old revisions go because the quota is near; 0 keeps all. */
   readonly quotaCompactionRetentionMs: number;
-  /** Space of what Redis and Memcached clients store; 0 for no limit. */
-  readonly dataQuotaBytes: number;
+  /** Space of what Redis and Memcached clients store; 0 for no limit, by the disk unless told. */
+  readonly dataQuotaBytes: number | undefined;
   /** What happens to it near the quota, unless clients set it. */
   readonly evictionPolicy: EvictionPolicy;
-  /** Space of the tables, with their indexes, streams and backups; 0 for no limit. */
-  readonly tableQuotaBytes: number;
+  /** Space of the tables, with their indexes, streams and backups; likewise. */
+  readonly tableQuotaBytes: number | undefined;
   readonly memoryBudgetBytes: number;
   readonly txnOpsMax: number;
   readonly requestSizeBytesMax: number;
@@ -174,8 +174,6 @@ export const operationSizeBytesDefault: number = 10 * 1024 * 1024 + 64 * 1024;
 export const extraStreamsDefault = 100_000;
 /** As long as the kube-apiserver keeps history by itself, milliseconds. */
 export const quotaCompactionRetentionMsDefault = 300_000;
-export const dataQuotaBytesDefault = 8 * 1024 * 1024 * 1024;
-export const tableQuotaBytesDefault = 8 * 1024 * 1024 * 1024;
 
 /** Checks the relation of heartbeat and election timeout; the texts are etcd's. */
 export function checkTimes(heartbeatIntervalMs: number, electionTimeoutMs: number): void {

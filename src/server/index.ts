@@ -34,7 +34,7 @@ export type {
 } from "./config.ts";
 export { featureGates } from "./feature-gates.ts";
 export type { FeatureGate } from "./feature-gates.ts";
-export { defaultMemoryBudgetBytes } from "./cache-size.ts";
+export { defaultMemoryBudgetBytes } from "./default-sizes.ts";
 export { wasFounded } from "../storage/index.ts";
 export { checkInitialCluster, parseInitialCluster } from "./initial-cluster.ts";
 export { startServer } from "./member-server.ts";

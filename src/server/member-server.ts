@@ -35,6 +35,7 @@ import { checkPorts } from "./port-check.ts";
 import { openSecurity, registerCertificates, type Security } from "./security.ts";
 import { StoppableClock } from "./stoppable-clock.ts";
 import { quorateVersion } from "./version.ts";
+import { defaultQuotaBytes } from "./default-sizes.ts";
 
 /** Streams do not end by themselves: they are ended this long after clients are told to go. */
 const streamsMs = 500;
@@ -106,7 +107,15 @@ async function startHeld(
     },
   );
   const own = { ...security, peerTransport: transport };
-  const server = new MemberServer(config, logger, member, rng, own);
+  const quotaBytes = defaultQuotaBytes(disk.path);
+  const { dataQuotaBytes = quotaBytes, tableQuotaBytes = quotaBytes } = config;
+  const server = new MemberServer(
+    { ...config, dataQuotaBytes, tableQuotaBytes },
+    logger,
+    member,
+    rng,
+    own,
+  );
   const giveUp = (): void => {
     // Whoever started it hears of a failure below.
     server.stop().catch(() => undefined);

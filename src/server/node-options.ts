@@ -9,8 +9,6 @@ import {
   type ClusterConfig,
   type InitialMember,
   memoryBudgetBytesMin,
-  dataQuotaBytesDefault,
-  tableQuotaBytesDefault,
   extraStreamsDefault,
   operationSizeBytesDefault,
   quotaBytesDefault,
@@ -19,7 +17,7 @@ import {
 } from "./config.ts";
 import { featureGates } from "./feature-gates.ts";
 import { wasFounded } from "../storage/index.ts";
-import { defaultMemoryBudgetBytes } from "./cache-size.ts";
+import { defaultMemoryBudgetBytes } from "./default-sizes.ts";
 import { checkAdvertisedUrls, parseUrls, type ServerUrl, toListenUrls } from "./urls.ts";
 
 /** Paths of PEM files. They are read again when they change. */
@@ -87,8 +85,8 @@ export interface NodeOptions {
    */
   readonly quotaCompactionRetentionMs?: number | undefined;
   /**
-   * Size of the DynamoDB tables beyond which writes that add to them are refused, bytes; 8 GiB by
-   * default, Infinity for no limit.
+   * Size of the DynamoDB tables beyond which writes that add to them are refused, bytes; by default
+   * an eighth of the disk and at least 8 GiB, Infinity for no limit.
    */
   readonly tableQuotaBytes?: number | undefined;
   /** Memory for caches, bytes; by default a sixteenth of the machine's, 256 MiB to 1 GiB. */
@@ -220,7 +218,7 @@ const fixed = {
   dashboard: "on",
   redisOnClientUrls: true,
   redisStandalone: false,
-  dataQuotaBytes: dataQuotaBytesDefault,
+  dataQuotaBytes: undefined,
   evictionPolicy: "noeviction",
   memcachedOnClientUrls: true,
   grpcServer: "direct",
@@ -401,8 +399,11 @@ function quotaOf(option: string, quotaBytes: number): number {
   return quotaBytes;
 }
 
-function tableQuotaOf(quotaBytes: number = tableQuotaBytesDefault): number {
-  return quotaOf("tableQuotaBytes", quotaBytes) === Number.POSITIVE_INFINITY ? 0 : quotaBytes;
+function tableQuotaOf(quotaBytes: number | undefined): number | undefined {
+  return quotaBytes !== undefined &&
+    quotaOf("tableQuotaBytes", quotaBytes) === Number.POSITIVE_INFINITY
+    ? 0
+    : quotaBytes;
 }
 
 function budgetOf(memoryBudgetBytes: number = defaultMemoryBudgetBytes()): number {

@@ -20,7 +20,7 @@ import type {
 } from "../node/index.ts";
 import { openFile } from "../storage/index.ts";
 import { checkInitialCluster, parseInitialCluster } from "./initial-cluster.ts";
-import { defaultMemoryBudgetBytes } from "./cache-size.ts";
+import { defaultMemoryBudgetBytes } from "./default-sizes.ts";
 import { registeredOperations } from "./operations.ts";
 import { parseUrls } from "./urls.ts";
 

@@ -5,7 +5,7 @@ import { SeededRng, utf8 } from "../../src/base/index.ts";
 import type { ClusterId, LogIndex, Term } from "../../src/base/index.ts";
 import { encodeCommand } from "../../src/state/apply/index.ts";
 import type { CommandKind } from "../../src/state/apply/index.ts";
-import { MissingRecords } from "../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../src/state/paging/index.ts";
 import { Membership } from "../../src/state/membership/index.ts";
 import { deriveMemberId, foundingRecords, openState } from "../../src/node/index.ts";
 import type { OpenedState } from "../../src/node/index.ts";

@@ -12,6 +12,7 @@ class World {
   nowMs = 0;
   inUse = 100 * mebibyte;
   size = 100 * mebibyte;
+  data = { revision: 1, sizeInUseBytes: 0 };
   unswept = 0;
   compacted = 1;
   isCompacting = false;
@@ -43,6 +44,7 @@ class World {
       alarms: () => [],
       sizeInUseBytes: () => this.inUse,
       storedBytes: () => this.inUse,
+      data: () => this.data,
       unsweptBytes: () => this.unswept,
       sizeBytes: () => this.size,
       engine: () => engine,
@@ -234,4 +236,18 @@ test("the next pass after a long one waits a little for further compactions", as
   world.isCompacting = false;
   await world.run(minuteMs);
   expect(world.passesAtMs.slice(0, 2)).toEqual([0, 12_000]);
+});
+
+test("garbage as large as the data store stays while that is written to", async () => {
+  const world = new World();
+  await world.run(1_000);
+  world.size = 240 * mebibyte;
+  world.compacted = 2;
+  for (let revision = 2; revision < 60; revision++) {
+    world.data = { revision, sizeInUseBytes: 100 * mebibyte };
+    await world.run(1_000);
+  }
+  expect(world.passesAtMs).toEqual([]);
+  await world.run(minuteMs);
+  expect(world.size).toBe(100 * mebibyte);
 });

@@ -67,7 +67,7 @@ const scripts = {
   cursor: "redis.call('SET', KEYS[1], redis.call('SCAN', 0, 'COUNT', 3)[1])",
 };
 
-function redisAt(port: number): Redis {
+export function redisAt(port: number): Redis {
   return new Redis({ port, host: "127.0.0.1", protocol: 2, ...rootUser });
 }
 

@@ -24,7 +24,9 @@ import {
   rootUser,
   userOf,
 } from "./contents.ts";
-import { dataStoreUsers, readDataStore } from "./data-store-contents.ts";
+import { dataStoreUsers, readDataStore, redisAt } from "./data-store-contents.ts";
+import { vi } from "vitest";
+import { MigratingStore } from "../../src/state/apply/index.ts";
 
 const archives = fileURLToPath(new URL("data", import.meta.url));
 const files = await readdir(archives);
@@ -190,6 +192,24 @@ describe.each(releases)("a data directory of %s", (release) => {
     "answers Redis and Memcached clients as %s did before it was killed",
     async () => {
       await expectDataStoreOf(release, node);
+    },
+  );
+
+  it.each(withDataStore.filter((each) => each === release))(
+    "migrates the data store of %s once the level has risen, and answers the same",
+    async () => {
+      using steps = vi.spyOn(MigratingStore.prototype, "copyStep");
+      await node.close();
+      await open();
+      // Any write raises it.
+      const redis = redisAt(Number(new URL(node.clientUrl).port));
+      await redis.del("nothing").finally(() => redis.disconnect());
+      await expect.poll(() => steps.mock.results.at(-1)?.value, { timeout: 20_000 }).toBe(false);
+      await expectDataStoreOf(release, node);
+      await node.close();
+      const onFinding = ({ what }: { readonly what: string }) => expect.fail(what);
+      await checkData(directory, { onFinding, onProgress: () => undefined });
+      await open();
     },
   );
 

@@ -16,7 +16,7 @@ import { backupChange, catalogChange, itemWrites } from "../../src/protocols/dyn
 import { memcachedTransaction } from "../../src/protocols/memcached/index.ts";
 import { redisTransactionWith } from "../../src/protocols/redis/commands/execution/transaction.ts";
 import { scriptRuntimeWith } from "../../src/protocols/redis/operation.ts";
-import type { Operation } from "../../src/state/apply/index.ts";
+import type { MigratingStore, Operation } from "../../src/state/apply/index.ts";
 import type { Store } from "../../src/state/mvcc/contract.ts";
 import { Device, type EffectPoint } from "./devices/device.ts";
 import type { VirtualDisk } from "./devices/disk.ts";
@@ -182,16 +182,24 @@ export class SimMember {
 
   /** The same for the data of Redis clients. It must be up. */
   get isCompactingData(): boolean {
-    const isPending = (data: unknown): boolean => (data as Store).compactionPending;
+    const isPending = (data: unknown): boolean =>
+      (data as MigratingStore).history?.compactionPending === true;
     return this.#node?.dataReads.read(system, [], false, isPending, true) !== false;
   }
 
   /** The versions that compaction has freed in this run, in both stores. It must be up. */
   get freedVersions(): number {
-    const freedIn = (store: unknown): number => (store as Store).compactedVersions;
+    const freedIn = (store: unknown): number =>
+      (store as Store | undefined)?.compactedVersions ?? 0;
     return [
       this.#node?.read(system, false, ({ store }) => freedIn(store)),
-      this.#node?.dataReads.read(system, [], false, freedIn, true),
+      this.#node?.dataReads.read(
+        system,
+        [],
+        false,
+        (data) => freedIn((data as MigratingStore).history),
+        true,
+      ),
     ].reduce((sum: number, freed) => sum + (typeof freed === "number" ? freed : 0), 0);
   }
 

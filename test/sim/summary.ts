@@ -47,6 +47,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "member refilled": 150,
   "feature refused": 50,
   "feature used": 50,
+  "data migrated": 5,
   "member stopped by its disk": 400,
   "corruption found": 50,
   "lost data refused": 50,

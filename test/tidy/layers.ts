@@ -9,9 +9,17 @@ export interface Layer {
   readonly packages: readonly string[];
 }
 
-const state = ["mvcc", "watch", "keyspace", "tables", "lease", "auth", "membership"].map(
-  (name) => `state/${name}`,
-);
+const state = [
+  "paging",
+  "records",
+  "mvcc",
+  "watch",
+  "keyspace",
+  "tables",
+  "lease",
+  "auth",
+  "membership",
+].map((name) => `state/${name}`);
 const belowNode = [
   "wire",
   ...state,
@@ -29,15 +37,17 @@ export const layers: Readonly<Record<string, Layer>> = {
   raft: { level: 1, folders: [], packages: [] },
   storage: { level: 1, folders: [], packages: ["node", "level", "classic-level"] },
   "storage/etcd-snapshot": { level: 2, folders: ["wire"], packages: ["node"] },
-  "state/mvcc": { level: 2, folders: [], packages: [] },
-  "state/watch": { level: 2, folders: ["state/mvcc"], packages: [] },
+  "state/paging": { level: 1, folders: [], packages: [] },
+  "state/records": { level: 2, folders: ["state/paging"], packages: [] },
+  "state/mvcc": { level: 2, folders: ["state/paging", "state/records"], packages: [] },
+  "state/watch": { level: 2, folders: ["state/paging", "state/mvcc"], packages: [] },
   "state/lease": { level: 2, folders: ["wire"], packages: [] },
   "state/auth": { level: 2, folders: ["wire"], packages: [] },
   "state/membership": { level: 2, folders: ["wire"], packages: [] },
-  "state/keyspace": { level: 2, folders: ["state/mvcc"], packages: [] },
+  "state/keyspace": { level: 2, folders: ["state/records"], packages: [] },
   "state/tables": {
     level: 2,
-    folders: ["wire", "state/mvcc", "state/keyspace"],
+    folders: ["wire", "state/keyspace"],
     packages: ["decimal.js", "@noble/hashes", "@exodus/bytes"],
   },
   "state/apply": { level: 3, folders: ["wire", ...state], packages: [] },
@@ -138,6 +148,8 @@ export const deterministicZone: readonly string[] = [
 export const contracts: readonly string[] = [
   "storage/engine/engine.ts",
   "storage/wal/wal-contract.ts",
+  "state/paging/contract.ts",
+  "state/records/contract.ts",
   "state/mvcc/contract.ts",
   "state/watch/contract.ts",
   "net/http2/contract.ts",

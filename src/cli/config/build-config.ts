@@ -196,6 +196,8 @@ function readAdvertisedUrls(read: SettingReader, name: string): string[] {
 
 function readLimits(read: SettingReader) {
   const quota = read.whole("quota-backend-bytes");
+  const sizeUnlessEmpty = (name: string): number | undefined =>
+    read.text(name) === "" ? undefined : parseSizeBytes(read.text(name));
   const budget = read.text("memory-budget");
   const memoryBudgetBytes = budget === "" ? defaultMemoryBudgetBytes() : parseSizeBytes(budget);
   if (memoryBudgetBytes < memoryBudgetBytesMin) {
@@ -205,8 +207,8 @@ function readLimits(read: SettingReader) {
   return {
     quotaBytes: quota < 0 ? Number.POSITIVE_INFINITY : quota === 0 ? quotaBytesDefault : quota,
     quotaCompactionRetentionMs: read.durationMs("quota-compaction-retention"),
-    dataQuotaBytes: parseSizeBytes(read.text("quota-data-bytes")),
-    tableQuotaBytes: parseSizeBytes(read.text("quota-table-bytes")),
+    dataQuotaBytes: sizeUnlessEmpty("quota-data-bytes"),
+    tableQuotaBytes: sizeUnlessEmpty("quota-table-bytes"),
     evictionPolicy: read.text("data-eviction-policy") as EvictionPolicy,
     memoryBudgetBytes,
     txnOpsMax: read.positive("max-txn-ops"),

@@ -89,16 +89,16 @@ export const ownFlags: readonly Flag[] = [
   row(
     "quota-data-bytes",
     "size",
-    "8GiB",
+    "",
     "works",
-    "Space of what Redis and Memcached clients store; beyond it their writes fail. 0 for no limit.",
+    "Space of what Redis and Memcached clients store; beyond it their writes fail. 0 for no limit. Default: an eighth of the disk, at least 8GiB.",
   ),
   row(
     "quota-table-bytes",
     "size",
-    "8GiB",
+    "",
     "works",
-    "Space of DynamoDB tables with their indexes, streams and backups; beyond it writes that add to them fail. 0 for no limit.",
+    "Space of DynamoDB tables with their indexes, streams and backups; beyond it writes that add to them fail. 0 for no limit. Default: an eighth of the disk, at least 8GiB.",
   ),
   row(
     "data-eviction-policy",

@@ -10,11 +10,11 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { devNull } from "node:os";
 
 /**
- * What a member may open at a time, rounded up: the tables of LevelDB (74) and 64 files of the
+ * What a member may open at a time, rounded up: the tables of LevelDB (74) and 96 files of the
  * value log, both twice while it receives the state of another member, its log, and files that are
  * read in passing.
  */
-const ownFilesMax = 300;
+const ownFilesMax = 364;
 /** Connections from and to other members, beyond which clients leave descriptors free. */
 const peerSocketsMax = 64;
 

@@ -18,10 +18,11 @@ import { Lessor, leaseRange } from "../../state/lease/index.ts";
 import { decodeMembership, membershipKey } from "../../state/membership/index.ts";
 import type { Membership } from "../../state/membership/index.ts";
 import { WatchHub } from "../../state/watch/index.ts";
-import { dataRecords, type StoreConfig } from "../../state/mvcc/index.ts";
+import type { StoreConfig } from "../../state/mvcc/index.ts";
 import type { BatchOperation, Engine } from "../../storage/engine/engine.ts";
 import { engineMemoryBytes } from "../../storage/index.ts";
 import { logMemoryBytes } from "../checkpoints/log-truncation.ts";
+import { openData } from "./open-data.ts";
 import { openStore } from "./open-store.ts";
 import { budgetBeside, Stores } from "./stores.ts";
 
@@ -31,14 +32,6 @@ import { budgetBeside, Stores } from "./stores.ts";
  */
 const appliedKey: Uint8Array = Uint8Array.of(0x69);
 const appliedBytes = 16;
-
-/**
- * What a start applies again in the data store. Its values are often small, and it may have changed
- * more pages than fit into memory (docs/architecture/storage.md).
- */
-const dataRedo = { redoEventsMax: 500_000, redoKeysMany: 3_000_000 };
-/** What clients put into a cache is there to be read, the first time as fast as later. */
-const dataCaching = { unreadBytesMin: Number.POSITIVE_INFINITY };
 
 export interface ReplicatedState extends ReplicatedParts {
   /** `store` and `data`, for what concerns both. */
@@ -99,11 +92,8 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
     memoryBudgetBytes: storeShare(options.memoryBudgetBytes),
   };
   const store = await openStore(engine, storeOptions);
-  const data = await openStore(
-    engine,
-    { ...storeOptions, ...dataRedo, ...dataCaching, records: dataRecords },
-    budgetBeside(store, storeOptions.memoryBudgetBytes),
-  );
+  const dataBytes = budgetBeside(store.memoryBytes, storeOptions.memoryBudgetBytes);
+  const data = await openData(engine, features, storeOptions, dataBytes);
   const bumps = new RevisionBumps(bumpRecord);
   const parts = { store, data, lessor, membership, alarms, auth, features, bumps };
   const hub = new WatchHub(store, {

@@ -14,7 +14,7 @@ import { CorruptionError, assert } from "../../base/index.ts";
 import type { Clock, Entry, LogIndex, Term } from "../../base/index.ts";
 import type { ApplyOutcome } from "../../state/apply/index.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
-import { MissingRecords } from "../../state/mvcc/index.ts";
+import { MissingRecords } from "../../state/paging/index.ts";
 import { BacklogAge } from "./backlog-age.ts";
 import { BlockingLoads } from "../loading/blocking-loads.ts";
 import { CompactionWait } from "../compaction/compaction-wait.ts";
@@ -249,10 +249,13 @@ export class StateMachine {
   }
 
   #makeBlockingLoads(reader: EngineReader): BlockingLoads {
-    return new BlockingLoads(this.#state.data, reader, this.#clock, {
+    const { data } = this.#state;
+    const loads = new BlockingLoads(data, reader, this.#clock, {
       onRead: (recordCount) => this.#countLoaded(recordCount),
       onFatal: (error) => this.#hooks.onFatal(error),
     });
+    data.records.source = loads.whileQuick;
+    return loads;
   }
 
   #countLoaded(recordCount: number): void {
@@ -269,6 +272,7 @@ export class StateMachine {
   /** No more reads of the engine until `replace`; resolves when none is in progress. */
   async quiesce(): Promise<void> {
     this.#blocking = undefined;
+    this.#state.data.records.source = undefined;
     this.#replacing = Promise.withResolvers<void>();
     await this.#loader.drain();
   }
@@ -277,6 +281,7 @@ export class StateMachine {
   stop(): void {
     this.#stopped = true;
     this.#compactionWait.stop();
+    this.#state.data.records.source = undefined;
     try {
       while (this.#paused !== undefined) {
         this.#applyOne(this.#queue[this.#next] as Entry, 0);
@@ -385,7 +390,7 @@ export class StateMachine {
         return;
       }
       if (this.#entrySet?.isLarge === true) {
-        this.#state.data.condense();
+        this.#state.data.history?.condense();
       }
       this.#loadThenRun(
         this.#prefetcher.extend(error, this.#state.applier, this.#queue, this.#next),

@@ -1,89 +1,108 @@
-// Combines the two stores of a member: etcd's keys, and the data of the other protocols. They share
-// the engine, each checkpoint, and the memory for caches.
+// Combines the stores of a member: etcd's keys, and the data of the other protocols. They share the
+// engine, each checkpoint, and the memory for caches.
 
-import type { BatchOperation } from "../../storage/engine/engine.ts";
-import type { PendingLoad, Store, ValueStore } from "../../state/mvcc/contract.ts";
+import type { MigratingStore } from "../../state/apply/index.ts";
+import type { Store } from "../../state/mvcc/contract.ts";
 import { isDataRecord } from "../../state/mvcc/index.ts";
-
-type Records = Parameters<PendingLoad["install"]>[0];
+import type { LoadedRecord, PagedStore, PendingLoad } from "../../state/paging/contract.ts";
+import { isStoreKey } from "../../state/records/index.ts";
+import type { BatchOperation } from "../../storage/engine/engine.ts";
 
 export class Stores {
   readonly #main: Store;
-  readonly #data: ValueStore;
+  readonly #data: MigratingStore;
   readonly #memoryBudgetBytes: number;
-  /** Whether the checkpoint in progress has something of the data store. */
-  #hasData = false;
+  /** Those that the checkpoint in progress is of. */
+  #writing: readonly PagedStore[] = [];
   #hasMainSteps = false;
 
-  constructor(main: Store, data: ValueStore, memoryBudgetBytes: number) {
+  constructor(main: Store, data: MigratingStore, memoryBudgetBytes: number) {
     this.#main = main;
     this.#data = data;
     this.#memoryBudgetBytes = memoryBudgetBytes;
   }
 
-  load(records: Records): void {
-    split(records, this.#main, this.#data, (store, own) => store.load(own));
+  load(records: readonly LoadedRecord[]): void {
+    const pending = this.beginLoad();
+    try {
+      pending.install(records);
+    } finally {
+      pending.end();
+    }
   }
 
   beginLoad(): PendingLoad {
     const main = this.#main.beginLoad();
-    const data = this.#data.beginLoad();
+    const data = this.#data.records.beginLoad();
+    const history = this.#data.readHistory?.beginLoad();
+    const loadOf = ({ key }: LoadedRecord): PendingLoad | undefined =>
+      isStoreKey(key) ? data : isDataRecord(key) ? history : main;
     return {
-      install: (records) => split(records, main, data, (load, own) => load.install(own)),
+      install: (records) => Map.groupBy(records, loadOf).forEach((own, load) => load?.install(own)),
       end: () => {
         main.end();
-        data.end();
+        history?.end();
       },
     };
   }
 
-  /**
-   * What both have to write, at one point of the log. A data store that was never used leaves no
-   * trace.
-   */
+  /** What all have to write, at one point of the log. One that was never used leaves no trace. */
   checkpoint(): readonly BatchOperation[] {
-    this.#hasData = this.#isDataUsed;
-    const { operations } = this.#main.checkpoint();
-    return this.#hasData ? [...operations, ...this.#data.checkpoint().operations] : operations;
+    const history = this.#usedHistory;
+    this.#writing = [this.#main, this.#data.records, ...(history === undefined ? [] : [history])];
+    const operations = this.#writing.flatMap((store) => store.checkpoint().operations);
+    return [...operations, ...this.#data.collectDirty()];
   }
 
   checkpointDone(): void {
-    this.#main.checkpointDone();
-    if (this.#hasData) {
-      this.#data.checkpointDone();
-    }
+    this.#writing.forEach((store) => store.checkpointDone());
   }
 
+  /**
+   * The cue to start a checkpoint. Changes of the data store count only once they are many: each
+   * page is written whole, so it should gather as many as it can.
+   */
   get pendingBytes(): number {
-    return this.#main.pendingBytes + this.#data.pendingBytes;
+    const { records, history } = this.#data;
+    const dataBytes = records.isCheckpointDue
+      ? Number.POSITIVE_INFINITY
+      : Number(records.hasChanges);
+    return this.#main.pendingBytes + dataBytes + (history?.pendingBytes ?? 0);
   }
 
   get isFullOfChanges(): boolean {
-    return this.#main.isFullOfChanges || this.#data.isFullOfChanges;
+    const { records, history } = this.#data;
+    return (
+      this.#main.isFullOfChanges || records.isFullOfChanges || history?.isFullOfChanges === true
+    );
   }
 
   writeBack(): void {
     this.#main.writeBack();
-    this.#data.writeBack();
+    this.#data.history?.writeBack();
   }
 
   get isWrittenBack(): boolean {
-    return this.#main.isWrittenBack && (!this.#isDataUsed || this.#data.isWrittenBack);
+    return this.#main.isWrittenBack && this.#usedHistory?.isWrittenBack !== false;
   }
 
-  get #isDataUsed(): boolean {
-    return this.#data.revision > 1;
+  get #usedHistory(): Store | undefined {
+    const { history } = this.#data;
+    return history?.revision === 1 ? undefined : history;
   }
 
   trim(extraBytes = 0): void {
+    const { records, readHistory: history } = this.#data;
     const total = this.#memoryBudgetBytes + extraBytes;
-    this.#main.trim(budgetBeside(this.#data, total));
-    this.#data.trim(budgetBeside(this.#main, total));
+    this.#main.trim(budgetBeside(records.memoryBytes + (history?.memoryBytes ?? 0), total));
+    const dataBytes = budgetBeside(this.#main.memoryBytes, total);
+    history?.trim(budgetBeside(records.memoryBytes, dataBytes));
+    records.trim(budgetBeside(history?.memoryBytes ?? 0, dataBytes));
   }
 
   compactStep(): boolean {
     this.#hasMainSteps = this.#main.compactStep();
-    return this.#data.compactStep() || this.#hasMainSteps;
+    return this.#data.history?.compactStep() === true || this.#hasMainSteps;
   }
 
   /** Whether the last `compactStep` has left steps for etcd's keys. */
@@ -92,39 +111,24 @@ export class Stores {
   }
 
   get compactionPending(): boolean {
-    return this.#main.compactionPending || this.#data.compactionPending;
+    return this.#main.compactionPending || this.#data.history?.compactionPending === true;
   }
 
   get isCompactionBehind(): boolean {
-    return this.#main.isCompactionBehind || this.#data.isCompactionBehind;
+    return this.#main.isCompactionBehind || this.#data.history?.isCompactionBehind === true;
   }
 
   get sizeInUseBytes(): number {
-    return this.#main.sizeInUseBytes + this.#data.sizeInUseBytes;
+    const { records, readHistory } = this.#data;
+    return this.#main.sizeInUseBytes + records.sizeInUseBytes + (readHistory?.sizeInUseBytes ?? 0);
   }
 
   get unsweptBytes(): number {
-    return this.#main.unsweptBytes + this.#data.unsweptBytes;
+    return this.#main.unsweptBytes + (this.#data.history?.unsweptBytes ?? 0);
   }
 }
 
-/** Each store may use what the other one leaves, and has half of the budget for itself. */
-export function budgetBeside(other: Store, totalBytes: number): number {
-  return Math.max(totalBytes / 2, totalBytes - other.memoryBytes);
-}
-
-/** Gives each store its own of the records. */
-function split<T>(records: Records, main: T, data: T, give: (to: T, own: Records) => void): void {
-  const ofData = records.filter(({ key }) => isDataRecord(key));
-  if (ofData.length === 0) {
-    give(main, records);
-    return;
-  }
-  give(data, ofData);
-  if (ofData.length < records.length) {
-    give(
-      main,
-      records.filter(({ key }) => !isDataRecord(key)),
-    );
-  }
+/** Each of two stores may use what the other one leaves, and has half of the budget for itself. */
+export function budgetBeside(otherBytes: number, totalBytes: number): number {
+  return Math.max(totalBytes / 2, totalBytes - otherBytes);
 }

@@ -5,7 +5,7 @@
 // old events compaction would free. The file is written to the data directory first, because
 // receivers are told its size before the first byte.
 
-import { emptyBytes, QuorateError, successor } from "../../base/index.ts";
+import { QuorateError } from "../../base/index.ts";
 import type { Clock, SnapshotMeta } from "../../base/index.ts";
 import { alarmsKey } from "../../state/apply/index.ts";
 import { authKey, roleRange, userRange } from "../../state/auth/index.ts";
@@ -13,23 +13,19 @@ import { writeSnapshot } from "../../storage/etcd-snapshot/index.ts";
 import type { HistoryRow, SnapshotContents } from "../../storage/etcd-snapshot/index.ts";
 import { leaseRange } from "../../state/lease/index.ts";
 import { membershipKey } from "../../state/membership/index.ts";
-import type { Store, ValueStore } from "../../state/mvcc/contract.ts";
-import { dataRecords, mainRecords } from "../../state/mvcc/index.ts";
+import type { Store } from "../../state/mvcc/contract.ts";
+import { mainRecords } from "../../state/mvcc/index.ts";
 import { type CreateScratchFile, Overlay, type ScratchFile } from "../../storage/index.ts";
 import type { EngineReader, EngineView, Row, ScanRange } from "../../storage/engine/engine.ts";
 import { AlarmRecord, AuthRecord, MembershipRecord } from "../../wire/index.ts";
 import { loading } from "../loading/loading.ts";
-import { keysInPiece } from "../loading/batch-size.ts";
-import { sortedValues, type ValueSort } from "./sorted-values.ts";
-import { copyMemoryBytes, openCopy } from "./store-copy.ts";
+import { allRows } from "./all-rows.ts";
+import { openCopy, openDataCopy } from "./store-copy.ts";
 
 /** It yields to the event loop after this long. Shorter slices would starve it on a busy member. */
 const sliceMs = 4;
-const dataRowsAtOnce = 200;
-/** Values that are larger on average fill much of their blocks, and are read key by key. */
-const sortedRecordBytesMax = 4 * 1024;
 
-type Pause = ValueSort["pause"];
+type Pause = () => Promise<void>;
 
 export interface BackupSource {
   /** The engine with everything applied so far, and where that stands. */
@@ -124,7 +120,7 @@ async function contentsOf(
     roles: namedRows(view, roleRange),
     leases: namedRows(view, leaseRange),
     history: historyRows(view, store, pause),
-    data: dataRows(view, source, pause),
+    data: dataRows(view, pause),
   };
 }
 
@@ -135,45 +131,9 @@ async function* namedRows(view: EngineReader, range: ScanRange): AsyncGenerator<
   }
 }
 
-/** Only the newest of each: nobody reads old revisions of it. */
-async function* dataRows(
-  view: Overlay,
-  source: BackupSource,
-  pause: Pause,
-): AsyncGenerator<readonly Row[]> {
-  const store = await openCopy(view, dataRecords);
-  const { liveBytes, keyCount, sizeInUseBytes } = store;
-  if (sizeInUseBytes < copyMemoryBytes / 2 || liveBytes > keyCount * sortedRecordBytesMax) {
-    yield* valuesByKey(view, store, pause);
-    return;
-  }
-  const file = await createFile(source);
-  try {
-    yield* sortedValues({ view, store, file, pause });
-  } finally {
-    await file.close();
-  }
-}
-
-async function* valuesByKey(
-  view: EngineReader,
-  data: ValueStore,
-  pause: Pause,
-): AsyncGenerator<readonly Row[]> {
-  const end = Uint8Array.of(0xff);
-  let start: Uint8Array = emptyBytes;
-  for (;;) {
-    const rows = await loading(view, data, () => {
-      const count = keysInPiece(data, { key: start, rangeEnd: end }, dataRowsAtOnce);
-      return data.rows(start, end, count, false);
-    });
-    const last = rows.at(-1);
-    if (last === undefined) {
-      return;
-    }
+async function* dataRows(view: Overlay, pause: Pause): AsyncGenerator<readonly Row[]> {
+  for await (const rows of allRows(view, await openDataCopy(view))) {
     yield rows.map(({ key, value }) => [key, value] as const);
-    start = successor(last.key);
-    data.trim();
     await pause();
   }
 }

@@ -12,6 +12,8 @@ import type { Wal } from "../../storage/wal/wal-contract.ts";
 const pendingBytesLimit = 1024 * 1024;
 /** A change waits for its checkpoint no longer than this, milliseconds. */
 const idleDelayMs = 500;
+/** The same where whole pages are written, which should gather many changes. */
+const gatheringDelayMs = 3_000;
 
 export interface CheckpointSource {
   /** The whole point: operations of every part and the applied index they stand for. */
@@ -20,6 +22,8 @@ export interface CheckpointSource {
   /** Resolves when no command is applied in part; undefined when none is. */
   paused(): Promise<void> | undefined;
   pendingBytes(): number;
+  /** Whether the data store has changes. */
+  isGathering(): boolean;
   applied(): LogIndex;
   /** What the log takes in memory. */
   logBytes(): number;
@@ -120,7 +124,8 @@ export class Checkpointer {
     } else if (this.#source.pendingBytes() >= pendingBytesLimit || this.#cutDue()) {
       this.#start();
     } else {
-      this.#timer ??= this.#clock.after(idleDelayMs, () => {
+      const delayMs = this.#source.isGathering() ? gatheringDelayMs : idleDelayMs;
+      this.#timer ??= this.#clock.after(delayMs, () => {
         this.#timer = undefined;
         if (this.#mayStart) {
           this.#start();

@@ -26,6 +26,7 @@ export function makeCheckpointer(parts: CheckpointerParts, afterWrite: () => voi
     done: () => machine.state.stores.checkpointDone(),
     paused: () => machine.paused,
     pendingBytes: () => machine.pendingBytes,
+    isGathering: () => machine.state.data.records.hasChanges,
     applied: () => machine.applied,
     logBytes: () => driver.raft.logSizeBytes,
     keepFrom: (index: LogIndex) => keepFrom(driver.raft, index, config.catchUpEntries),

@@ -1,4 +1,4 @@
-// Runs the compaction of both stores as a low-priority background task.
+// Runs the compaction of history as a low-priority background task.
 
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Checkpointer } from "../checkpoints/checkpointer.ts";
@@ -48,7 +48,7 @@ export class CompactionTask {
     this.#parts.metrics.work.compactionWaitSeconds.inc(waitedMs / 1000);
   }
 
-  /** Waits for etcd's keys only: under steady writes, the data store is always compacting. */
+  /** Waits for etcd's keys only: under steady writes, the data of release 0.2 always compacts. */
   async done(): Promise<void> {
     const { machine } = this.#parts;
     do {

@@ -10,6 +10,9 @@
 //   hold: compaction leaves blocks alone that are less than half dead, and a pass leaves files that
 //   are mostly alive. So a pass begins when the files are a third larger than their data and have
 //   grown since the last one.
+// - The data store writes whole pages, so under scattered writes all its files decay alike. To
+//   clear one that is a third dead would copy two pages for each that is freed. So while it is
+//   written to, its garbage may grow as large as its data, and then costs a fraction of that.
 // - A pass reads all rows, which slows down writes. What compaction has marked and not swept yet is
 //   no growth, since no pass can free it.
 // - If a pass frees little, the rest may be in use, for example by a backup. Then the next one
@@ -48,6 +51,10 @@ const littleFreedShare = 1 / 32;
 const urgentShare = 2;
 /** Compactions that follow each other within this time share a pass, milliseconds. */
 const settleMs = 2_000;
+/** The data store counts as written to for so long after its last change, milliseconds. */
+const churnMs = 10_000;
+/** Of the garbage that is tolerated then, a pass leaves this share. */
+const keptShare = 3 / 4;
 
 export interface SpaceMonitorNode {
   /** Whether the node leads and has applied what it needs to act. */
@@ -57,6 +64,8 @@ export interface SpaceMonitorNode {
   sizeInUseBytes(): number;
   /** The same with the data of other protocols: all that the files are for. */
   storedBytes(): number;
+  /** Of the data store. */
+  data(): { readonly revision: number; readonly sizeInUseBytes: number };
   /** What is no longer in use, but still in blocks of history. */
   unsweptBytes(): number;
   sizeBytes(): number;
@@ -103,11 +112,12 @@ export function makeSpaceMonitor(
     alarms: () => machine.state.alarms.list(),
     sizeInUseBytes: () => machine.state.store.sizeInUseBytes,
     storedBytes: () => machine.state.stores.sizeInUseBytes,
+    data: () => machine.state.data.records,
     unsweptBytes: () => machine.state.stores.unsweptBytes,
     sizeBytes: () => checkpointer.engine.sizeBytes(),
     engine: () => checkpointer.openEngine,
     compactedRevision: () =>
-      machine.state.store.compactedRevision + machine.state.data.compactedRevision,
+      machine.state.store.compactedRevision + (machine.state.data.history?.compactedRevision ?? 0),
     isCompacting: () => machine.state.stores.compactionPending,
     flush: () => checkpointer.flush({ sync: false }),
     propose: (kind, encoded) => parts.proposer.propose(kind, encoded, system),
@@ -143,6 +153,10 @@ export class SpaceMonitor {
   /** The compacted revision when the last pass began; undefined if compaction was in progress. */
   #reclaimedTo: number | undefined;
   #compactedAtMs = 0;
+  #dataRevision: number | undefined;
+  #churnsUntilMs = 0;
+  /** Garbage that is left alone for now. */
+  #toleratedBytes = 0;
 
   constructor(
     node: SpaceMonitorNode,
@@ -168,6 +182,7 @@ export class SpaceMonitor {
     const inUse = this.#node.sizeInUseBytes();
     this.#warn(inUse);
     this.#disarmWhenFreed(inUse, nowMs);
+    this.#followChurn(nowMs);
     const { excess, worthBytes, freeable, growthBytes } = this.#garbage();
     this.#leftBytes = Math.min(this.#leftBytes, freeable);
     const growth = (freeable - this.#leftBytes) / growthBytes;
@@ -176,8 +191,17 @@ export class SpaceMonitor {
     const hasPaused = nowMs >= this.#urgentNotBeforeMs || growth > pausedGrowthMax;
     const isUrgent = hasGrown && hasPaused && this.#isPressing();
     if (excess > worthBytes && (isDue || isUrgent)) {
-      this.reclaim();
+      this.reclaim(this.#toleratedBytes * keptShare);
     }
+  }
+
+  #followChurn(nowMs: number): void {
+    const { revision, sizeInUseBytes } = this.#node.data();
+    if (revision !== (this.#dataRevision ?? revision)) {
+      this.#churnsUntilMs = nowMs + churnMs;
+    }
+    this.#dataRevision = revision;
+    this.#toleratedBytes = nowMs < this.#churnsUntilMs ? sizeInUseBytes : 0;
   }
 
   /**
@@ -201,7 +225,7 @@ export class SpaceMonitor {
   #garbage(): Garbage {
     const stored = this.#node.storedBytes();
     const unswept = this.#node.unsweptBytes();
-    const excess = this.#node.sizeBytes() - stored;
+    const excess = this.#node.sizeBytes() - stored - this.#toleratedBytes;
     return {
       excess,
       worthBytes: stored * excessShareMin + excessBytesMin,
@@ -219,8 +243,8 @@ export class SpaceMonitor {
   }
 
   /** Begins a pass that reclaims disk space, unless that is in progress. */
-  reclaim(): void {
-    this.#reclaiming ??= this.#reclaim().then(
+  reclaim(keptBytes = 0): void {
+    this.#reclaiming ??= this.#reclaim(keptBytes).then(
       () => {
         this.#reclaiming = undefined;
       },
@@ -231,7 +255,7 @@ export class SpaceMonitor {
     );
   }
 
-  async #reclaim(): Promise<void> {
+  async #reclaim(keptBytes: number): Promise<void> {
     const engine = this.#node.engine();
     if (engine === undefined) {
       return;
@@ -244,7 +268,7 @@ export class SpaceMonitor {
     let freedBytes = 0;
     try {
       await this.#node.flush();
-      freedBytes = (await engine.reclaim?.(() => this.#isPressing())) ?? 0;
+      freedBytes = (await engine.reclaim?.(() => this.#isPressing(), keptBytes)) ?? 0;
     } catch (error) {
       // A store that was closed or replaced meanwhile has nothing to give back.
       if (engine === this.#node.engine() && !isUnavailable(error)) {

@@ -1,4 +1,4 @@
-// Runs the leader's background tasks on the data store: its clock, expiry, eviction and compaction.
+// Runs the leader's background tasks on the data store: its clock, expiry and eviction.
 // Only the log moves that clock, so all members agree on which keys have expired.
 //
 // - The leader puts the time into the log when the next key expires. Then expired keys are removed
@@ -10,8 +10,6 @@
 // - Between entries each member counts on by itself (data-clock.ts), and the next leader continues
 //   from there.
 // - The background jobs of tables take their steps in the same entries, when one of them is due.
-// - No client asks for old revisions of this store. They are compacted once they may take a third
-//   as much space as what is current, and some time after the last change.
 
 import { type Clock, type Logger, StorageError, type Term, type Timer } from "../../base/index.ts";
 import {
@@ -50,20 +48,10 @@ const tableJobsMax = 8;
 /** Timers cannot wait longer than some weeks. */
 const timerMsMax = 3_600_000;
 /**
- * Overwritten data that is not worth a compaction of its own, bytes. Each writes all changed pages,
- * and copies more the less is dead: with a quarter of this, a small store takes a sixth fewer
- * writes.
- */
-const overwrittenBytesMinDefault = 64 * 1024 * 1024;
-/** Everything that was deleted or overwritten is compacted after this, milliseconds. */
-const compactAfterMs = 30_000;
-/**
  * What has failed by a fault in the program, or was refused because of an alarm, is tried again
  * after this, milliseconds.
  */
 const retryMs = 1_000;
-/** In this time members begin to hash a revision that must still be there, milliseconds. */
-const holdMs = 5_000;
 /** How often members compare their clocks, milliseconds. */
 const compareEveryMs = 1_000;
 /** With a negative offset a restart loses the time since the last entry: this much at most. */
@@ -83,6 +71,8 @@ export interface DataMaintainerNode extends TimeExchangeNode {
    * Appends a command to the leader's log; false when it is refused. Nobody waits for its result.
    */
   append(kind: "dataMaintenance", encoded: Uint8Array): boolean;
+  /** When the log is to compact the history store of release 0.2; Infinity for never. */
+  compactInMs(): number;
   /** To be told of an unexpected error. */
   fault(error: unknown): void;
 }
@@ -92,7 +82,6 @@ export class DataMaintainer {
   readonly #clock: Clock;
   readonly #eviction: Eviction;
   readonly #debt: RemovalDebt;
-  readonly #overwrittenBytesMin: number;
   #steps = new RemovalSteps();
   readonly time: DataClock;
   readonly exchange: TimeExchange;
@@ -115,20 +104,8 @@ export class DataMaintainer {
   #pausedUntilMs = 0;
   /** Keys were chosen that may still be there until then: what they free is not counted yet. */
   #evictsUntilMs = 0;
-  /** The last compaction that this member has seen, and how things were then. */
-  #compactedRevision = -1;
-  #compactedAtMs = 0;
-  #putBytesThen = 0;
-  #heldUntilMs = 0;
 
-  constructor(
-    node: DataMaintainerNode,
-    eviction: Eviction,
-    debt: RemovalDebt,
-    clock: Clock,
-    overwrittenBytesMin = overwrittenBytesMinDefault,
-  ) {
-    this.#overwrittenBytesMin = overwrittenBytesMin;
+  constructor(node: DataMaintainerNode, eviction: Eviction, debt: RemovalDebt, clock: Clock) {
     this.#debt = debt;
     this.#node = node;
     this.#eviction = eviction;
@@ -318,11 +295,6 @@ export class DataMaintainer {
     }
   }
 
-  /** Nothing is compacted for some seconds, as long as this member leads. */
-  holdCompaction(): void {
-    this.#heldUntilMs = this.#clock.monotonicMs() + holdMs;
-  }
-
   stop(): void {
     this.#isStopped = true;
     this.#debt.clear();
@@ -375,7 +347,8 @@ export class DataMaintainer {
       this.#eviction.found(evicted.length);
     }
     const { nowMs } = this;
-    const compact = this.#isCompactionDue();
+    const compactInMs = this.#node.compactInMs();
+    const compact = compactInMs <= 0;
     const isEvictionDue = evicted !== undefined && evicted.length > 0;
     const dueMs = Math.min(expiryMs, jobMs);
     if (dueMs <= nowMs || isSweepDue || compact || isEvictionDue) {
@@ -388,12 +361,9 @@ export class DataMaintainer {
       this.#checkAfter(isAppended ? retryMs : checkDelayMs);
       return;
     }
-    const { data } = this.#node.state();
-    const isAllCompacted = data.revision <= Math.max(1, data.compactedRevision);
-    const compactAtMs = Math.max(this.#compactedAtMs + compactAfterMs, this.#heldUntilMs);
-    const waitMs = isAllCompacted ? timerMsMax : compactAtMs - this.#clock.monotonicMs();
-    if (dueMs < Number.POSITIVE_INFINITY || !isAllCompacted) {
-      this.#checkAfter(Math.max(1, Math.ceil(Math.min(waitMs, dueMs - this.time.nowMs))));
+    const waitMs = Math.min(compactInMs, dueMs - this.time.nowMs);
+    if (waitMs < Number.POSITIVE_INFINITY) {
+      this.#checkAfter(Math.max(1, Math.ceil(Math.min(waitMs, timerMsMax))));
     }
   }
 
@@ -434,23 +404,5 @@ export class DataMaintainer {
       this.#toldMs = clockMs;
     }
     return isAppended;
-  }
-
-  #isCompactionDue(): boolean {
-    const { revision, compactedRevision, putBytes, liveBytes } = this.#node.state().data;
-    const atMs = this.#clock.monotonicMs();
-    if (compactedRevision !== this.#compactedRevision) {
-      this.#compactedRevision = compactedRevision;
-      this.#compactedAtMs = atMs;
-      this.#putBytesThen = putBytes;
-    }
-    if (atMs < this.#heldUntilMs) {
-      return false;
-    }
-    const overwrittenBytes = putBytes - this.#putBytesThen;
-    return (
-      overwrittenBytes > Math.max(this.#overwrittenBytesMin, liveBytes / 3) ||
-      (revision > Math.max(1, compactedRevision) && atMs - this.#compactedAtMs >= compactAfterMs)
-    );
   }
 }

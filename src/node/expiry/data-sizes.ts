@@ -1,19 +1,19 @@
 // Divides the bytes of the data store between the keys of Redis and Memcached and the tables, which
 // have a quota each. Tables lie behind all other records, so the index of the store knows both.
 
-import type { ValueStore } from "../../state/mvcc/contract.ts";
-import { MissingRecords } from "../../state/mvcc/index.ts";
+import type { DataStore } from "../../state/records/contract.ts";
+import { MissingRecords } from "../../state/paging/index.ts";
 import { reservedBytesOf, tableRecords } from "../../state/tables/index.ts";
 import type { Parts } from "../parts.ts";
 
 /** Throws MissingRecords. */
-export function keyspaceBytesOf(data: ValueStore): number {
-  return data.liveBytesBelow(tableRecords.start);
+export function keyspaceBytesOf(data: DataStore): number {
+  return data.liveBytesBelow(tableRecords.start[0] as number);
 }
 
 export class DataSizes {
   readonly #machine: Parts<"machine">["machine"];
-  #measuredStore: ValueStore | undefined;
+  #measuredStore: DataStore | undefined;
   #measuredRevision = 0;
   #keyspaceBytes = 0;
   #tableBytes = 0;
@@ -57,7 +57,7 @@ export class DataSizes {
     }
   }
 
-  #measure(data: ValueStore): void {
+  #measure(data: DataStore): void {
     this.#keyspaceBytes = keyspaceBytesOf(data);
     this.#tableBytes = data.liveBytes - this.#keyspaceBytes;
     this.#reservedBytes = this.#tableBytes === 0 ? 0 : reservedBytesOf(data);

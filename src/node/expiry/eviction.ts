@@ -5,7 +5,7 @@
 // where nothing may be evicted, and writes fail at the limit.
 
 import type { Clock, Logger, Rng } from "../../base/index.ts";
-import type { ValueStore } from "../../state/mvcc/contract.ts";
+import type { DataStore } from "../../state/records/contract.ts";
 import type { EvictionSearch } from "../../state/keyspace/index.ts";
 import type { DataLimits } from "./data-limits.ts";
 import type { KeyReads } from "./key-reads.ts";
@@ -58,7 +58,7 @@ export class Eviction {
    */
   search(
     liveBytes: number,
-    data: Pick<ValueStore, "liveBytes" | "keyCount">,
+    data: Pick<DataStore, "liveBytes" | "recordCount">,
   ): EvictionSearch | undefined {
     const { bytesMax, evictionPolicy: policy } = this.#limits;
     const reserveBytes = reserveBytesOf(bytesMax);

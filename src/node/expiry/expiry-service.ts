@@ -4,6 +4,7 @@
 import { type DataStoreSettings, readSettings } from "../../state/apply/index.ts";
 import { readClock } from "../../state/keyspace/index.ts";
 import type { DataResult } from "../handle.ts";
+import type { HistoryCompaction } from "../migration/history-compaction.ts";
 import type { Parts } from "../parts.ts";
 import type { ProposalGate } from "../proposals/proposal-gate.ts";
 import { DataLimits } from "./data-limits.ts";
@@ -37,7 +38,7 @@ export class ExpiryService {
   readonly #limits: DataLimits;
   readonly #debt: RemovalDebt;
 
-  constructor(parts: ExpiryParts, gate: ProposalGate) {
+  constructor(parts: ExpiryParts, gate: ProposalGate, compaction: HistoryCompaction) {
     const { config, clock, metrics, machine, proposer } = parts;
     const limits = new DataLimits(config);
     const sizes = new DataSizes(parts);
@@ -61,11 +62,10 @@ export class ExpiryService {
     this.tableQuota = new TableQuotaEnforcer(parts, sizes, gate);
     const eviction = new Eviction(limits, this.usage.reads, parts, () => this.quota.cannotEvict());
     this.maintainer = new DataMaintainer(
-      maintainedNode(parts),
+      maintainedNode(parts, compaction),
       eviction,
       this.#debt,
       clock,
-      config.overwrittenBytesMin,
     );
     this.#readSettings();
   }
@@ -110,7 +110,7 @@ export class ExpiryService {
   }
 }
 
-function maintainedNode(parts: ExpiryParts): DataMaintainerNode {
+function maintainedNode(parts: ExpiryParts, compaction: HistoryCompaction): DataMaintainerNode {
   const { config, clock, network, logger, metrics, driver, machine, proposer, readIndex } = parts;
   return {
     self: config.memberId,
@@ -130,6 +130,10 @@ function maintainedNode(parts: ExpiryParts): DataMaintainerNode {
       return machine.applied >= commit && machine.appliedTerm === term;
     },
     append: (kind, encoded) => proposer.append(kind, encoded),
+    compactInMs: () => {
+      const { data } = machine.state;
+      return compaction.dueInMs(data.isCopying ? undefined : data.history);
+    },
     fault: (error) => metrics.fault("DataMaintenance", error, clock.monotonicMs()),
   };
 }

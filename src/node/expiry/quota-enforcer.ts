@@ -8,7 +8,7 @@ import {
 } from "../../state/apply/index.ts";
 import { type Caller, greatestOf } from "../../base/index.ts";
 import { hasLeftovers } from "../../state/keyspace/index.ts";
-import { MissingRecords } from "../../state/mvcc/index.ts";
+import { MissingRecords } from "../../state/paging/index.ts";
 import type { DataQuota, DataResult } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import type { ProposalGate } from "../proposals/proposal-gate.ts";

@@ -7,7 +7,7 @@
 
 import type { DataStoreResult } from "../../state/apply/index.ts";
 import type { Clock } from "../../base/index.ts";
-import type { ValueStore } from "../../state/mvcc/contract.ts";
+import type { DataStore } from "../../state/records/contract.ts";
 
 /** This many bytes count as one more record. */
 const recordBytes = 8 * 1024;
@@ -48,8 +48,8 @@ export class RemovalDebt {
   }
 
   /** Takes each result in the order of the log, with the store as it has left it. */
-  applied(result: DataStoreResult, store: Pick<ValueStore, "keyCount" | "liveBytes">): void {
-    const storedRecords = store.keyCount + store.liveBytes / recordBytes;
+  applied(result: DataStoreResult, store: Pick<DataStore, "recordCount" | "liveBytes">): void {
+    const storedRecords = store.recordCount + store.liveBytes / recordBytes;
     const added = storedRecords - this.#storedRecords;
     this.#storedRecords = storedRecords;
     const isMaintenance = result.kind === "dataMaintenance";

@@ -2,7 +2,7 @@
 // waits while the records of a deleted table or index are being removed.
 
 import { greatestOf } from "../../base/index.ts";
-import { MissingRecords } from "../../state/mvcc/index.ts";
+import { MissingRecords } from "../../state/paging/index.ts";
 import { countJobs } from "../../state/tables/index.ts";
 import type { DataResult, TableQuota } from "../handle.ts";
 import type { Parts } from "../parts.ts";

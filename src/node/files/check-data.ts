@@ -1,7 +1,14 @@
 // Checks the data directory of a stopped member without changing it: whether log and state are
 // intact, belong together, and can be read completely.
 
-import { CorruptionError, compareIds, idToHex, SeededRng, successor } from "../../base/index.ts";
+import {
+  compareIds,
+  CorruptionError,
+  idToHex,
+  must,
+  SeededRng,
+  successor,
+} from "../../base/index.ts";
 import type { ConfState, LeaseId, Revision } from "../../base/index.ts";
 import { describeIdentity, inspectDirectory, problemOf } from "../../storage/index.ts";
 import type { Finding, ReadLog, Report, Shadow } from "../../storage/index.ts";
@@ -9,12 +16,15 @@ import { commonDatabase, KeySpace } from "../../state/keyspace/index.ts";
 import { countTables } from "../../state/tables/index.ts";
 import { KeyValue } from "../../wire/index.ts";
 import type { Operation } from "../handle.ts";
-import { hashCopy } from "../integrity/data-hash.ts";
+import { hashCopy } from "../migration/history-hash.ts";
 import { loading } from "../loading/loading.ts";
 import { keysInPiece } from "../loading/batch-size.ts";
 import { hashState, replayLog } from "./offline-state.ts";
 import { openState } from "../apply/replicated-state.ts";
 import type { OpenedState, ReplicatedState } from "../apply/replicated-state.ts";
+import type { PagedStore } from "../../state/paging/contract.ts";
+import { DigestCheck } from "../../state/records/index.ts";
+import { allRows } from "../backup/all-rows.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
 const keysAtOnce = 1_000;
@@ -143,7 +153,6 @@ class StateCheck {
     const { state } = opened;
     await this.#attempt(() => this.#checkKeys(state));
     await this.#attempt(() => this.#checkLeases(state));
-    await this.#attempt(() => this.#checkDataKeys(state));
     const { onProgress } = this.#options;
     const log = this.#log;
     const replayed =
@@ -259,49 +268,40 @@ class StateCheck {
     }
   }
 
-  /** Every record of the data store. Their values are read for the hash. */
-  async #checkDataKeys({ data }: ReplicatedState): Promise<void> {
-    const end = Uint8Array.of(0xff);
-    let from: Uint8Array = new Uint8Array(0);
+  /** Reads every record, and returns the hash by which members are compared. */
+  async #checkDataRecords({ data, stores }: ReplicatedState): Promise<number> {
+    const { engine } = this.#shadow;
+    const { history, recordCount } = data;
+    const digest = history === undefined ? new DigestCheck(data.records) : undefined;
     let seen = 0;
-    for (;;) {
-      const keys = await this.#load(data, () => data.keys(from, end, keysAtOnce, false));
-      const last = keys.at(-1);
-      seen += keys.length;
-      if (last === undefined) {
-        break;
-      }
-      this.#options.onProgress(`reading the data store: ${seen} of ${data.keyCount} records`);
-      from = successor(last);
-      data.trim();
+    for await (const rows of allRows(engine, data)) {
+      await this.#load(stores, () => digest?.add(rows));
+      seen += rows.length;
+      this.#options.onProgress(`reading the data store: ${seen} of ${recordCount} records`);
     }
-    if (seen !== data.keyCount) {
+    const hashed =
+      history && (await hashCopy(engine, history, data.revision, () => Promise.resolve()));
+    const wrong = [seen, hashed?.eventCount ?? seen].find((count) => count !== recordCount);
+    if (wrong !== undefined) {
       throw new CorruptionError(
-        `${seen} records of the data store can be read, the directory counts ` + `${data.keyCount}`,
+        `${wrong} records of the data store can be read, its index counts ${recordCount}`,
       );
     }
+    return hashed?.hash ?? must(digest).finish();
   }
 
-  async #summarizeData({ data }: ReplicatedState): Promise<DataSummary> {
-    const keys = await this.#load(data, () => {
+  async #summarizeData(state: ReplicatedState): Promise<DataSummary> {
+    const { data, stores } = state;
+    const keys = await this.#load(stores, () => {
       const keySpace = new KeySpace(data);
       const counts = Array.from({ length: commonDatabase + 1 }, (_, index) =>
         keySpace.database(index),
       );
       return counts.reduce((sum, { keyCount }) => sum + keyCount, 0);
     });
-    const { revision } = data;
-    const { hash, eventCount } = await hashCopy(this.#shadow.engine, data, revision, () =>
-      Promise.resolve(),
-    );
-    if (eventCount !== data.keyCount) {
-      throw new CorruptionError(
-        `history has the values of ${eventCount} records of the data store, the ` +
-          `directory counts ${data.keyCount}`,
-      );
-    }
-    const tables = await this.#load(data, () => countTables(data));
-    return { keys, tables, revision, hash };
+    const hash = await this.#checkDataRecords(state);
+    const tables = await this.#load(stores, () => countTables(data));
+    return { keys, tables, revision: data.revision, hash };
   }
 
   #summary(
@@ -328,7 +328,7 @@ class StateCheck {
     };
   }
 
-  #load<T>(store: ReplicatedState["store"], work: () => T): Promise<T> {
+  #load<T>(store: Pick<PagedStore, "load">, work: () => T): Promise<T> {
     return loading(this.#shadow.engine, store, work);
   }
 

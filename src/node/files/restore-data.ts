@@ -1,24 +1,20 @@
 // Fills the data store of a new member with what a snapshot has of the other protocols' data.
 
-import { noLease } from "../../base/index.ts";
 import type { EtcdSnapshot } from "../../storage/etcd-snapshot/index.ts";
-import { dataRecords } from "../../state/mvcc/index.ts";
+import { RecordStore } from "../../state/records/index.ts";
 import type { Engine, Row } from "../../storage/engine/engine.ts";
 import { KeySpace, transientDatabase } from "../../state/keyspace/index.ts";
 import { loading } from "../loading/loading.ts";
-import { openStore } from "../apply/open-store.ts";
 import type { OriginHash } from "./origin-hash.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
-/** Changes are handed to the engine when they are this many, bytes. */
-const batchBytes = 4 * 1024 * 1024;
 
 export async function restoreData(
   engine: Engine,
   snapshot: EtcdSnapshot,
   hash: OriginHash,
 ): Promise<void> {
-  const store = await openStore(engine, { memoryBudgetBytes, records: dataRecords });
+  const store = new RecordStore({ memoryBudgetBytes });
   const write = async (): Promise<void> => {
     await engine.write(store.checkpoint().operations, { sync: false });
     store.checkpointDone();
@@ -26,7 +22,7 @@ export async function restoreData(
   };
   const add = (rows: readonly Row[]): void => {
     store.transact((transaction) => {
-      rows.forEach(([key, value]) => transaction.put(key, value, noLease));
+      rows.forEach(([key, value]) => transaction.put(key, value));
     });
   };
   let isEmpty = true;
@@ -34,7 +30,7 @@ export async function restoreData(
     isEmpty = false;
     rows.forEach(([key, value]) => hash.addPair(key, value));
     await loading(engine, store, () => add(rows));
-    if (store.pendingBytes >= batchBytes) {
+    if (store.isCheckpointDue) {
       await write();
     }
   }
@@ -47,8 +43,5 @@ export async function restoreData(
       new KeySpace(transaction, transaction).clear(transientDatabase),
     ),
   );
-  store.writeBack();
-  do {
-    await write();
-  } while (!store.isWrittenBack || store.pendingBytes > 0);
+  await write();
 }

@@ -2,7 +2,7 @@
 // DynamoDB clients. Each has a check of its own, so that a large one does not delay the other.
 
 import { CorruptionError, type Revision } from "../../base/index.ts";
-import type { DataMaintainer } from "../expiry/data-maintainer.ts";
+import type { HistoryCompaction } from "../migration/history-compaction.ts";
 import type { HashResult } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
@@ -46,7 +46,7 @@ export function comparedKeys(
 export function comparedData(
   { config, clock, network, lifecycle, machine }: ComparedParts,
   hasher: Pick<Hasher, "hashData">,
-  maintainer: Pick<DataMaintainer, "holdCompaction">,
+  compaction: Pick<HistoryCompaction, "hold">,
 ): ComparedStore {
   const revision = (): Revision => machine.state.data.revision;
   const hash = async (at: Revision): Promise<HashResult> => {
@@ -65,7 +65,7 @@ export function comparedData(
     hashes: new HashExchange(node, network, clock, forwardedCall.hashData),
     isUsed: () => revision() > 1,
     nextRevision: () => {
-      maintainer.holdCompaction();
+      compaction.hold();
       return revision();
     },
     progress: revision,

@@ -7,7 +7,8 @@ import { Overlay } from "../../storage/index.ts";
 import type { HashResult } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import { taskOnState } from "../loop/background-task.ts";
-import { hashData } from "./data-hash.ts";
+import { hashData } from "../migration/history-hash.ts";
+import type { MigratingStore } from "../../state/apply/index.ts";
 
 type HasherParts = Parts<"clock" | "disk" | "metrics" | "lifecycle" | "machine" | "checkpointer">;
 
@@ -88,8 +89,28 @@ export class Hasher {
     };
   }
 
-  /** Of the data store at `revision`, equal on all members. It pauses after each block. */
+  /**
+   * Of the data store at `revision`, equal on all members that have the same kind of store. That of
+   * release 0.2 is read for it, with a pause after each block.
+   */
   async hashData(revision: Revision, pauseMs: number): Promise<HashResult> {
+    const { data } = this.#parts.machine.state;
+    if (data.history !== undefined) {
+      return this.#hashHistory(data, revision, pauseMs);
+    }
+    const hash = data.records.digestAt(revision);
+    if (hash === undefined) {
+      throw new QuorateError("compacted");
+    }
+    // No history store tells this compacted revision, so the two are never compared.
+    return { hash, compactedRevision: 0 as Revision, hashRevision: revision };
+  }
+
+  async #hashHistory(
+    data: MigratingStore,
+    revision: Revision,
+    pauseMs: number,
+  ): Promise<HashResult> {
     const { view } = await this.#parts.checkpointer.view();
     const pause = (): Promise<void> =>
       new Promise((resolve) => {
@@ -97,6 +118,9 @@ export class Hasher {
       });
     const overlay = new Overlay(view, () => this.#parts.disk.createScratchFile?.());
     try {
+      if (data.history === undefined || data !== this.#parts.machine.state.data) {
+        throw new QuorateError("compacted");
+      }
       return await hashData(overlay, revision, pause);
     } finally {
       await Promise.all([overlay.close(), view.close()]);

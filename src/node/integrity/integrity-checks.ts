@@ -1,7 +1,7 @@
 // Runs the checks for damaged data: comparing both stores with the other members', and scrubbing.
 
 import { type MemberId, system } from "../../base/index.ts";
-import type { DataMaintainer } from "../expiry/data-maintainer.ts";
+import type { HistoryCompaction } from "../migration/history-compaction.ts";
 import type { Parts } from "../parts.ts";
 import {
   type ComparedParts,
@@ -13,6 +13,7 @@ import { CorruptionCheck, type CorruptionCheckNode } from "./corruption-check.ts
 import type { Hasher } from "./hasher.ts";
 import { checkInitialHashes } from "./initial-check.ts";
 import { Scrubber } from "./scrubber.ts";
+import { isDataRecord } from "../../state/mvcc/index.ts";
 
 type IntegrityParts = ComparedParts & Parts<"logger" | "driver" | "proposer" | "checkpointer">;
 
@@ -23,15 +24,11 @@ export class IntegrityChecks {
   readonly #periodic: readonly CorruptionCheck[];
   readonly #scrubber: Scrubber;
 
-  constructor(
-    parts: IntegrityParts,
-    hasher: Hasher,
-    maintainer: Pick<DataMaintainer, "holdCompaction">,
-  ) {
+  constructor(parts: IntegrityParts, hasher: Hasher, compaction: Pick<HistoryCompaction, "hold">) {
     const { config, clock, logger, lifecycle, driver, machine, proposer, checkpointer } = parts;
     this.#parts = parts;
     this.keys = comparedKeys(parts, hasher);
-    this.data = comparedData(parts, hasher, maintainer);
+    this.data = comparedData(parts, hasher, compaction);
     const node: CorruptionCheckNode = {
       isLeader: () => driver.isLeader,
       members: this.#members,
@@ -45,7 +42,11 @@ export class IntegrityChecks {
       () => checkpointer.openEngine,
       clock,
       lifecycle.fail,
-      (key) => machine.read(({ store, data }) => store.isOrphan(key) || data.isOrphan(key)),
+      (key) =>
+        machine.read(
+          ({ store, data }) =>
+            store.isOrphan(key) || (isDataRecord(key) && data.readHistory?.isOrphan(key) !== false),
+        ),
     );
   }
 

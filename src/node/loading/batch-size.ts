@@ -1,8 +1,9 @@
 // Chooses how many keys background work takes in one batch. Values may have megabytes, and those of
 // one batch are in memory together.
 
-import type { KeyRange, Store, ValueStore } from "../../state/mvcc/contract.ts";
+import type { KeyRange, Store } from "../../state/mvcc/contract.ts";
 import { removedBytesMax } from "../../state/keyspace/index.ts";
+import type { DataStore } from "../../state/records/contract.ts";
 
 const batchBytesMax = 4 * 1024 * 1024;
 
@@ -21,9 +22,9 @@ export function keysInPiece(
 
 /** How many records of average size fit, at least one. Removing a record may have to read it. */
 export function removedAtOnce(
-  { liveBytes, keyCount }: Pick<ValueStore, "liveBytes" | "keyCount">,
+  { liveBytes, recordCount }: Pick<DataStore, "liveBytes" | "recordCount">,
   recordsMax: number,
 ): number {
-  const fitting = Math.floor((removedBytesMax * keyCount) / Math.max(1, liveBytes));
+  const fitting = Math.floor((removedBytesMax * recordCount) / Math.max(1, liveBytes));
   return Math.max(1, Math.min(recordsMax, fitting));
 }

@@ -1,15 +1,20 @@
 // Loads records synchronously in the middle of an execution (docs/architecture/storage.md).
 //
+// A read from the system's cache takes less than a trip through the thread pool and a second
+// execution. So the data store gets what it misses at once while reads are that quick. Once they
+// wait for the disk, they go to the pool for a while, where many wait together.
+//
 // A dry run cannot tell what depends on a record that is missing, or on the command's own writes.
 // Such a command would start again for each record, at a cost that grows with the square of their
-// number. So one that has started again several times gets what it misses at once, for a limited
-// time.
+// number. So one that has started again several times gets what it misses at once, however slow the
+// disk, for a limited time.
 
 import type { Clock } from "../../base/index.ts";
-import type { LoadedRecord, RecordSource, ValueStore } from "../../state/mvcc/contract.ts";
-import { nameOfRecord } from "../../state/mvcc/index.ts";
+import type { LoadedRecord, RecordSource } from "../../state/paging/contract.ts";
+import { nameOfRecord } from "../../state/paging/index.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { WorkingSet } from "./working-sets.ts";
+import type { DataStore } from "../../state/records/contract.ts";
 
 /** Enough for most: a group and its page, a page of the block tree and its block. */
 const plainRoundsMax = 4;
@@ -20,6 +25,12 @@ const plainRoundsMax = 4;
 const tickBudgetMs = 100;
 /** Read without a look at the clock. */
 const recordsAtOnce = 32;
+/** What a record may take on average to count as quick, and how much all may take beyond that. */
+const quickMs = 0.06;
+const lateMsMax = 10;
+/** Then the pool reads for so many times as long as they were late. */
+const pauseFactor = 20;
+const pauseMsMax = 10_000;
 
 export interface BlockingLoadHooks {
   onRead(recordCount: number): void;
@@ -28,16 +39,19 @@ export interface BlockingLoadHooks {
 }
 
 export class BlockingLoads {
-  readonly #store: Pick<ValueStore, "withSource">;
+  readonly #store: Pick<DataStore, "withSource">;
   readonly #reader: Pick<EngineReader, "getManySync">;
   readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
   readonly #hooks: BlockingLoadHooks;
   /** Undefined until something is loaded in this tick. */
   #spentMs: number | undefined;
   #failure: { readonly error: unknown } | undefined;
+  #isReported = false;
+  #lateMs = 0;
+  #slowUntilMs = 0;
 
   constructor(
-    store: Pick<ValueStore, "withSource">,
+    store: Pick<DataStore, "withSource">,
     reader: Pick<EngineReader, "getManySync">,
     clock: Pick<Clock, "monotonicMs" | "soon">,
     hooks: BlockingLoadHooks,
@@ -46,6 +60,30 @@ export class BlockingLoads {
     this.#reader = reader;
     this.#clock = clock;
     this.#hooks = hooks;
+  }
+
+  /** The usual source of the data store. */
+  readonly whileQuick: RecordSource = ({ keys }, scratch) => {
+    const spentMs = this.#spentMs ?? 0;
+    if (this.#slowUntilMs > 0 && this.#clock.monotonicMs() < this.#slowUntilMs) {
+      return undefined;
+    }
+    const records = this.#load(keys, tickBudgetMs, undefined, scratch);
+    this.#noteDuration((this.#spentMs ?? 0) - spentMs, records);
+    return records.length === 0 ? undefined : records;
+  };
+
+  #noteDuration(elapsedMs: number, records: readonly LoadedRecord[]): void {
+    // A large value takes as long wherever it is read.
+    const sizeBytes = records.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+    const allowedMs = quickMs * (records.length + sizeBytes / 32_768);
+    this.#lateMs = Math.max(0, this.#lateMs + elapsedMs - allowedMs);
+    this.#slowUntilMs = 0;
+    if (this.#lateMs > lateMsMax) {
+      const pauseMs = Math.min(pauseMsMax, pauseFactor * this.#lateMs);
+      this.#slowUntilMs = this.#clock.monotonicMs() + pauseMs;
+      this.#lateMs = 0;
+    }
   }
 
   /** Executes the read or command of `workingSet` again. `onWork` is called after each load. */
@@ -71,11 +109,16 @@ export class BlockingLoads {
   }
 
   /** The first of the records, as many as there is time for. */
-  #load(keys: readonly Uint8Array[], msMax: number, onWork?: () => void): LoadedRecord[] {
+  #load(
+    keys: readonly Uint8Array[],
+    msMax: number,
+    onWork?: () => void,
+    scratch?: Uint8Array,
+  ): LoadedRecord[] {
     const records: LoadedRecord[] = [];
     while (records.length < keys.length && (this.#spentMs ?? 0) < msMax) {
       const some = keys.slice(records.length, records.length + recordsAtOnce);
-      const values = this.#read(some);
+      const values = this.#read(some, scratch);
       if (values === undefined) {
         break;
       }
@@ -85,7 +128,7 @@ export class BlockingLoads {
     return records;
   }
 
-  #read(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
+  #read(keys: readonly Uint8Array[], scratch?: Uint8Array): (Uint8Array | undefined)[] | undefined {
     if (this.#spentMs === undefined) {
       this.#clock.soon(() => {
         this.#spentMs = undefined;
@@ -93,11 +136,13 @@ export class BlockingLoads {
     }
     const beganMs = this.#clock.monotonicMs();
     try {
-      const values = this.#failure === undefined ? this.#reader.getManySync?.(keys) : undefined;
+      const values =
+        this.#failure === undefined ? this.#reader.getManySync?.(keys, scratch) : undefined;
       this.#hooks.onRead(values?.length ?? 0);
       return values;
     } catch (error) {
       this.#failure = { error };
+      this.#clock.soon(() => this.#reportFailure());
       return undefined;
     } finally {
       this.#spentMs = (this.#spentMs ?? 0) + this.#clock.monotonicMs() - beganMs;
@@ -105,7 +150,8 @@ export class BlockingLoads {
   }
 
   #reportFailure(): void {
-    if (this.#failure !== undefined) {
+    if (this.#failure !== undefined && !this.#isReported) {
+      this.#isReported = true;
       this.#hooks.onFatal(this.#failure.error);
     }
   }

@@ -1,14 +1,14 @@
 // Runs a synchronous store operation to its end: loads the records that it misses and runs it
 // again.
 
-import { MissingRecords } from "../../state/mvcc/index.ts";
-import type { Store } from "../../state/mvcc/contract.ts";
+import { MissingRecords } from "../../state/paging/index.ts";
+import type { PagedStore } from "../../state/paging/contract.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
 
 /** For stores (and recoveries) that nobody else uses meanwhile. */
 export async function loading<T>(
   reader: EngineReader,
-  store: Pick<Store, "load">,
+  store: Pick<PagedStore, "load">,
   work: () => T,
 ): Promise<T> {
   for (;;) {
@@ -18,8 +18,9 @@ export async function loading<T>(
       if (!(error instanceof MissingRecords)) {
         throw error;
       }
-      const values = await reader.getMany(error.keys, { isExact: error.isRepeated });
-      store.load(error.keys.map((key, i) => ({ key, value: values[i] })));
+      const isExact = error.isRepeated;
+      const values = await reader.getMany(error.keys, { isExact });
+      store.load(error.keys.map((key, i) => ({ key, value: values[i], isExact })));
     }
   }
 }

@@ -7,7 +7,7 @@
 
 import type { Applier } from "../../state/apply/index.ts";
 import type { Clock, Entry, LogIndex } from "../../base/index.ts";
-import { MissingRecords, nameOfRecord } from "../../state/mvcc/index.ts";
+import { MissingRecords, nameOfRecord } from "../../state/paging/index.ts";
 
 /** How many entries are looked at, and for how much. More would be evicted before it is used. */
 const entriesMax = 512;

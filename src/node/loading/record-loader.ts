@@ -5,8 +5,8 @@
 // them miss is read once. That also leaves threads of the pool to the log, however many read.
 
 import { Fifo } from "../../base/index.ts";
-import type { PendingLoad } from "../../state/mvcc/contract.ts";
-import { type MissingRecords, nameOfRecord } from "../../state/mvcc/index.ts";
+import type { PendingLoad } from "../../state/paging/contract.ts";
+import { type MissingRecords, nameOfRecord } from "../../state/paging/index.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { Stores } from "../apply/stores.ts";
 import type { WorkingSet } from "./working-sets.ts";
@@ -19,6 +19,7 @@ const sharedRecordsMax = 128;
 interface LoadedRecord {
   readonly key: Uint8Array;
   value: Uint8Array | undefined;
+  readonly isExact: boolean;
 }
 
 class Batch {
@@ -79,7 +80,7 @@ export class RecordLoader {
     const own = new Map<string, LoadedRecord>();
     for (const key of missing.keys) {
       const name = nameOfRecord(key);
-      const record = batch.records.get(name) ?? { key, value: undefined };
+      const record = batch.records.get(name) ?? { key, value: undefined, isExact: batch.isExact };
       batch.records.set(name, record);
       own.set(name, record);
     }

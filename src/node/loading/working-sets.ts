@@ -4,7 +4,7 @@
 // If the caches cannot hold them, the first ones are evicted while the last ones are loaded,
 // without end. So the caches grow by what had to be loaded again, until that work is done.
 
-import type { MissingRecords } from "../../state/mvcc/index.ts";
+import type { MissingRecords } from "../../state/paging/index.ts";
 
 /** A read is wide if it loads more at once. */
 const narrowRecordsMax = 32;

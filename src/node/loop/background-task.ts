@@ -2,7 +2,7 @@
 // hashing. If a step needs records that are not in memory, they are loaded and the step runs again.
 
 import type { Clock } from "../../base/index.ts";
-import { MissingRecords } from "../../state/mvcc/index.ts";
+import { MissingRecords } from "../../state/paging/index.ts";
 import { IdleScheduler } from "./idle-scheduler.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Environment } from "../environment.ts";

@@ -1,7 +1,8 @@
 // Metrics of what Redis and Memcached clients have stored.
 
 import type { MetricsRegistry } from "../../base/index.ts";
-import type { ValueStore } from "../../state/mvcc/contract.ts";
+import type { MigratingStore } from "../../state/apply/index.ts";
+import type { DataReader } from "../../state/records/contract.ts";
 import {
   backlogOf,
   commonDatabase,
@@ -14,12 +15,12 @@ import {
 import type { DataLimits } from "../expiry/data-limits.ts";
 
 export interface DataMetricsSource {
-  store(): ValueStore;
+  store(): MigratingStore;
   readonly limits: Pick<DataLimits, "bytesMax" | "evictionPolicy">;
   /** Without the tables. */
   sizeBytes(): number;
   /** A promise if something must be loaded from disk first. */
-  read<T>(read: (store: ValueStore) => T): T | Promise<T>;
+  read<T>(read: (store: DataReader) => T): T | Promise<T>;
 }
 
 interface Counts extends RemovalBacklog {
@@ -53,7 +54,7 @@ export function registerDataMetrics(registry: MetricsRegistry, source: DataMetri
   );
   const compacted = gauge(
     "quorate_data_compacted_revision",
-    "Compacted revision of the Redis and Memcached data.",
+    "Up to which revision replaced values are gone; the current one once migrated.",
   );
   const expired = gauge(
     "quorate_data_expired_keys",
@@ -82,7 +83,7 @@ export function registerDataMetrics(registry: MetricsRegistry, source: DataMetri
     quota.set(source.limits.bytesMax);
     evicts.set(source.limits.evictionPolicy === "noeviction" ? 0 : 1);
     revision.set(store.revision);
-    compacted.set(Math.max(0, store.compactedRevision));
+    compacted.set(store.history?.compactedRevision ?? store.revision);
     const counts = source.read(countsOf);
     if (counts instanceof Promise) {
       // They are there for the next reading. A failure to read stops the member by itself.
@@ -93,7 +94,7 @@ export function registerDataMetrics(registry: MetricsRegistry, source: DataMetri
   });
 }
 
-function countsOf(store: ValueStore): Counts {
+function countsOf(store: DataReader): Counts {
   const keySpace = new KeySpace(store);
   const keys = databases.map(([name, index]) => [name, keySpace.database(index).keyCount] as const);
   return { ...backlogOf(store, keySpace), keys: keys.filter(([, count]) => count > 0) };

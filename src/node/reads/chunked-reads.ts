@@ -1,9 +1,9 @@
 // Runs long reads of the data store in chunks. Each pins the revision at which it begins, and
 // yields to the event loop between chunks.
 
-import { readTogetherFrom } from "../../state/apply/index.ts";
+import { readTogether } from "../../state/apply/index.ts";
 import { type Clock, QuorateError } from "../../base/index.ts";
-import type { PinnedReader, ReadSteps, ValueStore } from "../../state/mvcc/contract.ts";
+import type { DataStore, PinnedReader, ReadSteps } from "../../state/records/contract.ts";
 import type { OpenRead } from "../handle.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 
@@ -13,7 +13,7 @@ export interface ChunkedReadsNode {
 }
 
 export interface PinnedRead<T> {
-  readonly store: ValueStore;
+  readonly store: DataStore;
   readonly pinned: PinnedReader;
   readonly steps: ReadSteps<T>;
 }
@@ -98,12 +98,12 @@ export class ChunkedReads {
     }
     const step = next.value;
     return this.#node.machine.read(({ data }) => {
-      // Compaction may have freed the revision while this step waited for the disk.
+      // It may have been released while this step waited for the disk.
       if (data !== store || isReleased?.() === true) {
         return "lost";
       }
       if (step !== undefined) {
-        this.#guard(() => readTogetherFrom(data, pinned, step));
+        this.#guard(() => readTogether(pinned, step));
       }
       return "taken";
     });

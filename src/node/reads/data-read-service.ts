@@ -4,7 +4,8 @@
 import { type CommandResult, isOfThisMember, readTogether } from "../../state/apply/index.ts";
 import type { AuthReader } from "../../state/auth/index.ts";
 import { type Caller, InternalError, permit, type Revision } from "../../base/index.ts";
-import type { KeyRange, PinnedReader, ReadSteps } from "../../state/mvcc/contract.ts";
+import type { KeyRange } from "../../state/mvcc/contract.ts";
+import type { PinnedReader, ReadSteps } from "../../state/records/contract.ts";
 import { ClockBehind, type DataReader, type ExpiryHorizon } from "../../state/keyspace/index.ts";
 import type { ReplicatedState } from "../apply/replicated-state.ts";
 import type { DataMaintainer } from "../expiry/data-maintainer.ts";

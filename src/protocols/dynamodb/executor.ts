@@ -19,7 +19,7 @@ import {
 import type { LargeReplies } from "../../net/listener/index.ts";
 import type { NodeHandle, Operation, PermissionChecker } from "../../node/handle.ts";
 import type { DataReader } from "../../state/keyspace/index.ts";
-import type { PinnedReader, ReadSteps } from "../../state/mvcc/contract.ts";
+import type { PinnedReader, ReadSteps } from "../../state/records/contract.ts";
 import {
   type Action,
   type ActionResult,

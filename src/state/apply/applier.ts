@@ -6,7 +6,7 @@ import { checkReplayable } from "./release-0-2/unmigrated-log.ts";
 import { CorruptionError, DecodeError, isSystem, LaterVersionError } from "../../base/index.ts";
 import type { ErrorCode, LogIndex, Steps } from "../../base/index.ts";
 import type { Commit } from "../mvcc/contract.ts";
-import { MissingRecords } from "../mvcc/index.ts";
+import { MissingRecords } from "../paging/index.ts";
 import { decodeRawCommand } from "../../wire/index.ts";
 import type { RawCommand } from "../../wire/index.ts";
 import { CallerPermissions } from "./caller-permissions.ts";
@@ -20,6 +20,8 @@ import {
   RecordingTransaction,
 } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
+import { Misses } from "./misses.ts";
+import { RecordingReader } from "./recording-reader.ts";
 
 /** What the applier takes of a log entry. */
 export interface CommandEntry extends Omit<Position, "clockAgeMs"> {
@@ -278,13 +280,14 @@ export class Applier {
     try {
       const command = decodeRawCommand(data);
       const definition = this.#table.definitionOf(command);
-      const dryRun =
-        definition.isOnData === true
-          ? new RecordingTransaction(dataStore, dataStore, dataDryRunLimits)
-          : new RecordingTransaction(store, dataStore);
-      dryRun.onWork = this.#commits.onWork;
+      const misses = new Misses(definition.isOnData === true ? dataDryRunLimits : undefined);
+      const dryRun = {
+        store: new RecordingReader(store, misses),
+        data: new RecordingTransaction(dataStore, misses),
+      };
+      dryRun.data.onWork = this.#commits.onWork;
       definition.touch(dryRun, definition.message.decode(command.body), this.#partOf(index));
-      return { keys: dryRun.missing, sizeBytes: dryRun.missingBytes };
+      return misses;
     } catch (error) {
       if (error instanceof DecodeError) {
         return { keys: [], sizeBytes: 0 };

@@ -65,7 +65,7 @@ function definitionOf(operation: Operation): CommandDefinition<unknown> {
     stoppedBy: (alarm, request) => operation.stoppedBy(alarm, request),
     authorize: (caller, request) => operation.authorize(caller, request),
     isOnData: true,
-    touch: (dryRun, request, part) => tryOut(() => tryOnData(operation, dryRun, request, part)),
+    touch: ({ data }, request, part) => tryOut(() => tryOnData(operation, data, request, part)),
     execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, permissions }) {
       const context = {
         featureLevel: features.value,

@@ -94,7 +94,7 @@ export const commands: Definitions = {
     message: PutRequest,
     stoppedBy: byAnyAlarm,
     authorize: (caller, request) => caller.put(request),
-    touch: touchPut,
+    touch: ({ store }, request) => touchPut(store, request),
     execute: executePut,
   },
   deleteRange: {
@@ -103,7 +103,7 @@ export const commands: Definitions = {
     message: DeleteRangeRequest,
     stoppedBy: byCorruption,
     authorize: (caller, request) => caller.deleteRange(request),
-    touch: touchDeleteRange,
+    touch: ({ store }, request) => touchDeleteRange(store, request),
     execute: executeDeleteRange,
   },
   txn: {
@@ -112,7 +112,7 @@ export const commands: Definitions = {
     message: TxnRequest,
     stoppedBy: (alarm, request) => alarm === "corrupt" || txnPuts(request),
     authorize: (caller, request) => caller.txn(request),
-    touch: touchTxn,
+    touch: ({ store }, request) => touchTxn(store, request),
     execute: executeTxn,
   },
   compaction: {
@@ -139,7 +139,7 @@ export const commands: Definitions = {
     message: LeaseRevokeRequest,
     stoppedBy: byCorruption,
     authorize: (caller, { id }) => caller.login() ?? caller.lease(id),
-    touch: (dryRun, { id }) => touchLease(dryRun, id),
+    touch: ({ store }, { id }) => touchLease(store, id),
     execute: revokeLease,
   },
   /** Remaining TTLs, proposed by the leader. */
@@ -159,7 +159,7 @@ export const commands: Definitions = {
     message: LeaseExpiry,
     stoppedBy: byCorruption,
     authorize: onlyRoot,
-    touch: (dryRun, { ids }) => ids.forEach((id) => touchLease(dryRun, id)),
+    touch: ({ store }, { ids }) => ids.forEach((id) => touchLease(store, id)),
     execute: expireLeases,
   },
   alarm: {

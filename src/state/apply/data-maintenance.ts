@@ -22,7 +22,7 @@ import type {
   DataStoreResult,
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
-import type { Position, ReplicatedParts, DryRunTransaction } from "./definition.ts";
+import type { Position, ReplicatedParts, DryRun } from "./definition.ts";
 import type { DataTransaction, OperationParts } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 
@@ -157,8 +157,8 @@ export function maintainData(
     () => ({ ...nothing, isComplete: false }),
     sink,
   );
-  if (compact && data.revision > data.compactedRevision) {
-    data.compact(data.revision as Revision);
+  if (compact) {
+    data.compactHistory();
   }
   return { kind: "dataMaintenance", revision: data.revision, ...entry, ...value };
 }
@@ -166,7 +166,7 @@ export function maintainData(
 const oneLongPart = { begin: () => undefined, isLong: false };
 
 /** Keys that are evicted, and the items that jobs walk through, mostly are not in memory. */
-export function touchMaintained(dryRun: DryRunTransaction, request: DataMaintenance): void {
+export function touchMaintained({ data: dryRun }: DryRun, request: DataMaintenance): void {
   const always = Number.MAX_SAFE_INTEGER as Revision;
   tryOut(() => evict(dryRun, dryRun, new KeySpace(dryRun, dryRun), request.evicted, always));
   if (request.tableJobsMax > 0) {

@@ -11,8 +11,8 @@
 // the rest to further transactions, and yield between them.
 
 import { newestFeatureLevel, ReadError, StacklessError, StorageError } from "../../base/index.ts";
-import type { ValueStore } from "../mvcc/contract.ts";
-import { MissingRecords } from "../mvcc/index.ts";
+import type { DataStore } from "../records/contract.ts";
+import { MissingRecords } from "../paging/index.ts";
 import { Abort, TooMuchWork } from "../keyspace/index.ts";
 import type { CommitSink } from "./command.ts";
 import { GuardedTransaction } from "./guarded-transaction.ts";
@@ -121,7 +121,7 @@ interface Transacted<Value> {
  * `sink` is told of each unexpected error. `first` is the part to begin with.
  */
 export function transactInParts<Value>(
-  data: ValueStore,
+  data: Pick<DataStore, "transact">,
   body: (transaction: DataTransaction, parts: OperationParts) => Value,
   failed: (failure: Failure) => Value,
   sink: Pick<CommitSink, "fault" | "onWork">,
@@ -148,7 +148,7 @@ export function transactInParts<Value>(
       return value;
     };
     try {
-      const { value } = data.transact(run);
+      const value = data.transact(run);
       faults.forEach((fault) => sink.fault(fault));
       return { value, next: parts?.next };
     } catch (thrown) {

@@ -1,8 +1,7 @@
 // Stores the settings of the data store that clients change while the cluster runs. They are a
 // record of it, so all members agree on them, and backups include them.
 
-import { noLease } from "../../base/index.ts";
-import type { ValueReader } from "../mvcc/contract.ts";
+import type { DataReader } from "../records/contract.ts";
 import { evictionPolicies, settingsKey } from "../keyspace/index.ts";
 import { DataSettings } from "../../wire/index.ts";
 import type { DataSettingsResult, DataStoreSettings } from "./command.ts";
@@ -17,7 +16,7 @@ export function encodeSettings(settings: Partial<DataStoreSettings>): Uint8Array
   });
 }
 
-export function readSettings(data: ValueReader): DataStoreSettings {
+export function readSettings(data: DataReader): DataStoreSettings {
   const record = data.value(settingsKey);
   const stored = record === undefined ? DataSettings.create() : DataSettings.decode(record);
   return {
@@ -31,13 +30,13 @@ export function changeSettings(
   { data }: ReplicatedParts,
   { evictionPolicy, hasMaxBytes, maxBytes }: DataSettings,
 ): DataSettingsResult {
-  const { value: settings } = data.transact((transaction) => {
+  const settings = data.transact((transaction) => {
     const before = readSettings(transaction);
     const after = {
       evictionPolicy: evictionPolicies[evictionPolicy - 1] ?? before.evictionPolicy,
       maxBytes: hasMaxBytes ? maxBytes : before.maxBytes,
     };
-    transaction.put(settingsKey, encodeSettings(after), noLease);
+    transaction.put(settingsKey, encodeSettings(after));
     return after;
   });
   return { kind: "dataSettings", revision: data.revision, settings };

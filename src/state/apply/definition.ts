@@ -4,11 +4,13 @@ import type { LogIndex, Steps, Term } from "../../base/index.ts";
 import type { AuthStore, Refusal } from "../auth/index.ts";
 import type { Lessor } from "../lease/index.ts";
 import type { Membership } from "../membership/index.ts";
-import type { Store, ValueStore, ValueTransaction } from "../mvcc/contract.ts";
+import type { Store, StoreReader } from "../mvcc/contract.ts";
 import type { Alarms } from "./alarms.ts";
 import type { CallerPermissions } from "./caller-permissions.ts";
 import type { AlarmKind, CommandResult, CommitSink } from "./command.ts";
 import type { FeatureLevel } from "./feature-level.ts";
+import type { DataTransaction } from "./operation.ts";
+import type { MigratingStore } from "./release-0-2/migrating-store.ts";
 import type { RevisionBumps } from "./revision-bumps.ts";
 
 /** The replicated state, in parts. */
@@ -16,7 +18,7 @@ export interface ReplicatedParts {
   /** etcd's keys. */
   readonly store: Store;
   /** What the other protocols keep. */
-  readonly data: ValueStore;
+  readonly data: MigratingStore;
   readonly lessor: Lessor;
   readonly membership: Membership;
   readonly alarms: Alarms;
@@ -40,15 +42,11 @@ export interface Position {
 /** The result of a command, or the steps to it where it may take long. */
 export type Execution = CommandResult | Steps<CommandResult>;
 
-/**
- * A transaction for dry runs: it writes nothing, and notes which records are not in memory
- * (recording-transaction.ts).
- */
-export type DryRunTransaction = Omit<
-  ValueTransaction,
-  "deleteLeaseKeys" | "deleteRange" | "expectNewKeys"
-> &
-  Pick<CommitSink, "onWork">;
+/** Both stores in a dry run, which writes nothing and notes which records are not in memory. */
+export interface DryRun {
+  readonly store: StoreReader;
+  readonly data: DataTransaction;
+}
 
 /** One kind of command. Every member must come to the same, so nothing here has state. */
 export interface CommandDefinition<Request> {
@@ -68,7 +66,7 @@ export interface CommandDefinition<Request> {
    * Only a hint for prefetching: the execution names what it still misses. `part` is as in
    * `Position`.
    */
-  touch(dryRun: DryRunTransaction, request: Request, part: number | undefined): void;
+  touch(dryRun: DryRun, request: Request, part: number | undefined): void;
   /**
    * Executes it. What it writes is added to `commits`. May throw MissingRecords, in any step, and
    * is then executed again from the beginning.

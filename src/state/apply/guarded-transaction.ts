@@ -1,16 +1,14 @@
 // The transaction that operations on the data store get. It remembers what the store has thrown,
 // and bounds what one part of an operation may do: until it ends, the member does nothing else.
 
-import type { LeaseId } from "../../base/index.ts";
 import type {
-  KeyMeta,
   Presence,
   ReadAhead,
   RowVisitor,
   SearchQuery,
   SearchResult,
   ValueRow,
-} from "../mvcc/contract.ts";
+} from "../records/contract.ts";
 import { TooMuchWork } from "../keyspace/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
@@ -168,10 +166,10 @@ export class GuardedTransaction implements DataTransaction {
     }
   }
 
-  meta(key: Uint8Array): KeyMeta | undefined {
+  revisionOf(key: Uint8Array): number {
     this.#spend(1);
     try {
-      return this.#inner.meta(key);
+      return this.#inner.revisionOf(key);
     } catch (error) {
       throw this.#noted(error);
     }
@@ -255,27 +253,19 @@ export class GuardedTransaction implements DataTransaction {
     }
   }
 
-  expectNewKeys(prefix: Uint8Array): void {
+  put(key: Uint8Array, value: Uint8Array): boolean {
+    this.#spend(readsPerWrite);
     try {
-      this.#inner.expectNewKeys?.(prefix);
+      return this.#inner.put(key, value);
     } catch (error) {
       throw this.#noted(error);
     }
   }
 
-  put(key: Uint8Array, value: Uint8Array, lease: LeaseId): unknown {
+  delete(key: Uint8Array, isWatchable?: boolean): boolean {
     this.#spend(readsPerWrite);
     try {
-      return this.#inner.put(key, value, lease);
-    } catch (error) {
-      throw this.#noted(error);
-    }
-  }
-
-  delete(key: Uint8Array, wantPrevious: boolean): { readonly deleted: number } {
-    this.#spend(readsPerWrite);
-    try {
-      return this.#inner.delete(key, wantPrevious);
+      return this.#inner.delete(key, isWatchable);
     } catch (error) {
       throw this.#noted(error);
     }

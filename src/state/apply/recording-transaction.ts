@@ -1,50 +1,27 @@
-// A transaction for dry runs. It writes nothing, continues where records are not in memory, and
-// notes which ones. So everything that a command needs is found in one run and loaded together.
+// A transaction for dry runs on the data store. It writes nothing, continues where records are not
+// in memory, and notes which ones. So all that a command needs is found in one run.
 
 import { assert } from "../../base/index.ts";
-import type { LeaseId, Revision } from "../../base/index.ts";
 import type {
-  Commit,
-  Deletion,
-  KeyMeta,
-  KeyRange,
-  PairTest,
   Presence,
-  RangeQuery,
-  RangeResult,
   ReadAhead,
   RowVisitor,
   SearchQuery,
   SearchResult,
-  StoredKeyValue,
-  StoreReader,
-  ValueReader,
+  DataReader,
   ValueRow,
-} from "../mvcc/contract.ts";
-import { MissingRecords, nameOfRecord } from "../mvcc/index.ts";
-import type { DryRunTransaction } from "./definition.ts";
+} from "../records/contract.ts";
+import { MissingRecords } from "../paging/index.ts";
+import type { DataStore } from "../records/contract.ts";
+import { type DryRunLimits, Misses, noLimits } from "./misses.ts";
+import type { DataTransaction } from "./operation.ts";
 
-const noPairs: RangeResult = { kvs: [], more: false, count: 0 };
 const noMatches: SearchResult = {
   ranks: [],
   keys: [],
   rowCount: 0,
   valueBytes: 0,
   pausedAt: undefined,
-};
-
-/** Beyond these a dry run ends by an error, so it must run in `tryOut`. */
-export interface DryRunLimits {
-  readonly missesMax: number;
-  readonly missingBytesMax: number;
-  /** Rows of one range, once something was missed. It is listed no further, without an error. */
-  readonly rowsMax: number;
-}
-
-const noLimits: DryRunLimits = {
-  missesMax: Number.POSITIVE_INFINITY,
-  missingBytesMax: Number.POSITIVE_INFINITY,
-  rowsMax: Number.POSITIVE_INFINITY,
 };
 
 /**
@@ -60,81 +37,35 @@ export const dataDryRunLimits: DryRunLimits = { ...noLimits, missingBytesMax: 12
  */
 const readDryRunLimits: DryRunLimits = { ...dataDryRunLimits, missesMax: 4096, rowsMax: 8192 };
 
+type SizedReader = DataReader & Partial<Pick<DataStore, "recordBytes">>;
+
 /** Writes in one dry run. An operation that waits to see its own writes would never end. */
 const writesMax = 10_000;
 
 /** What is not in memory looks as if it did not exist. */
-export class RecordingTransaction implements DryRunTransaction {
-  onWork: DryRunTransaction["onWork"];
-  readonly #store: StoreReader;
-  readonly #values: ValueReader;
-  readonly #missing = new Map<string, Uint8Array>();
-  readonly #limits: DryRunLimits;
-  #misses = 0;
-  #missingBytes = 0;
+export class RecordingTransaction implements DataTransaction {
+  onWork: DataTransaction["onWork"];
+  readonly #values: SizedReader;
+  readonly #misses: Misses;
   #writes = 0;
   /** Rows and keys listed so far. */
   #listed = 0;
 
-  /** `values` is the data store, which `store` may be too. */
-  constructor(store: StoreReader, values: ValueReader, limits: DryRunLimits = noLimits) {
-    this.#store = store;
+  constructor(values: SizedReader, misses: Misses = new Misses()) {
     this.#values = values;
-    this.#limits = limits;
+    this.#misses = misses;
   }
 
-  /** Each of them once. */
-  get missing(): readonly Uint8Array[] {
-    return [...this.#missing.values()];
-  }
-
-  /** What they take at least. */
   get missingBytes(): number {
-    return this.#missingBytes;
+    return this.#misses.sizeBytes;
   }
 
-  get revision(): Revision {
-    return this.#store.revision;
+  revisionOf(key: Uint8Array): number {
+    return this.#try(() => this.#values.revisionOf(key), 0);
   }
 
-  get compactedRevision(): Revision {
-    return this.#store.compactedRevision;
-  }
-
-  range(query: RangeQuery): RangeResult {
-    return this.#try(() => this.#store.range(query), noPairs);
-  }
-
-  rangeSizeBytes(range: KeyRange, keysMax: number, bytesMax: number): number {
-    return this.#try(() => this.#store.rangeSizeBytes(range, keysMax, bytesMax), 0);
-  }
-
-  everyPair(keys: KeyRange, wantsValues: boolean, test: PairTest): boolean | undefined {
-    return this.#try(() => this.#store.everyPair(keys, wantsValues, test), undefined);
-  }
-
-  meta(key: Uint8Array): KeyMeta | undefined {
-    return this.#try(() => this.#store.meta(key), undefined);
-  }
-
-  get(key: Uint8Array): StoredKeyValue | undefined {
-    return this.#try(() => this.#store.get(key), undefined);
-  }
-
-  at(revision: Revision, sub: number): StoredKeyValue | undefined {
-    return this.#try(() => this.#store.at(revision, sub), undefined);
-  }
-
-  leaseKeys(lease: LeaseId, limit?: number): Uint8Array[] {
-    return this.#try(() => this.#store.leaseKeys(lease, limit), []);
-  }
-
-  hasLeaseKey(lease: LeaseId, begin: Uint8Array, end: Uint8Array | undefined): boolean {
-    return this.#try(() => this.#store.hasLeaseKey(lease, begin, end), false);
-  }
-
-  events(from: Revision, to: Revision, maxEvents: number, firstSub?: number): Commit[] {
-    return this.#try(() => this.#store.events(from, to, maxEvents, firstSub), []);
+  recordBytes(key: Uint8Array): number {
+    return this.#try(() => this.#values.recordBytes?.(key) ?? 0, 0);
   }
 
   value(key: Uint8Array): Uint8Array | undefined {
@@ -197,7 +128,7 @@ export class RecordingTransaction implements DryRunTransaction {
   }
 
   #bounded(limit: number): number {
-    return this.#misses === 0 ? limit : Math.min(limit, this.#limits.rowsMax);
+    return this.#misses.count === 0 ? limit : Math.min(limit, this.#misses.limits.rowsMax);
   }
 
   /**
@@ -214,16 +145,13 @@ export class RecordingTransaction implements DryRunTransaction {
     return found ?? [];
   }
 
-  put(key: Uint8Array): KeyMeta | undefined {
-    this.#countWrite();
-    return this.meta(key);
+  put(key: Uint8Array): boolean {
+    return !this.delete(key);
   }
 
-  delete(key: Uint8Array, wantPrevious: boolean): Deletion {
+  delete(key: Uint8Array): boolean {
     this.#countWrite();
-    const pair = wantPrevious ? this.get(key) : undefined;
-    const exists = pair !== undefined || this.meta(key) !== undefined;
-    return { deleted: exists ? 1 : 0, previous: pair === undefined ? [] : [pair] };
+    return this.revisionOf(key) !== 0;
   }
 
   #countWrite(): void {
@@ -232,20 +160,7 @@ export class RecordingTransaction implements DryRunTransaction {
   }
 
   #try<T>(read: () => T, otherwise: T): T {
-    try {
-      return read();
-    } catch (error) {
-      if (!(error instanceof MissingRecords)) {
-        throw error;
-      }
-      const { size } = this.#missing;
-      error.keys.forEach((key) => this.#missing.set(nameOfRecord(key), key));
-      this.#missingBytes += this.#missing.size > size ? error.sizeBytes : 0;
-      const { missesMax, missingBytesMax } = this.#limits;
-      const goesOn = ++this.#misses <= missesMax && this.#missingBytes <= missingBytesMax;
-      assert(goesOn, "a dryRun run that misses too much");
-      return otherwise;
-    }
+    return this.#misses.try(read, otherwise);
   }
 }
 
@@ -253,19 +168,10 @@ export class RecordingTransaction implements DryRunTransaction {
 export const namedTogetherMin = 256;
 
 /**
- * Runs `read` on the data store. What it misses, it throws together: reads that look up many keys
- * one by one are not repeated for each of them.
+ * Runs `read` on the data store, or on a pinned revision of it. What it misses, it throws together:
+ * reads that look up many keys one by one are not repeated for each of them.
  */
-export function readTogether<T>(
-  data: StoreReader & ValueReader,
-  read: (data: StoreReader & ValueReader) => T,
-): T {
-  return readTogetherFrom(data, data, read);
-}
-
-/** The same on `values`, which may be a pinned revision of the store. */
-export function readTogetherFrom<T, Values extends ValueReader>(
-  data: StoreReader,
+export function readTogether<T, Values extends DataReader>(
   values: Values,
   read: (values: Values | RecordingTransaction) => T,
 ): T {
@@ -275,10 +181,10 @@ export function readTogetherFrom<T, Values extends ValueReader>(
     if (!(error instanceof MissingRecords) || error.keys.length >= namedTogetherMin) {
       throw error;
     }
-    const dryRun = new RecordingTransaction(data, values, readDryRunLimits);
-    tryOut(() => read(dryRun));
-    const sizeBytes = Math.max(error.sizeBytes, dryRun.missingBytes);
-    throw new MissingRecords([...error.keys, ...dryRun.missing], error.isRepeated, sizeBytes);
+    const misses = new Misses(readDryRunLimits);
+    tryOut(() => read(new RecordingTransaction(values, misses)));
+    const sizeBytes = Math.max(error.sizeBytes, misses.sizeBytes);
+    throw new MissingRecords([...error.keys, ...misses.keys], error.isRepeated, sizeBytes);
   }
 }
 

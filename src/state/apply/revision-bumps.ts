@@ -12,7 +12,7 @@ import type { BatchOperation } from "../../storage/engine/engine.ts";
 import { type RevisionBump, RevisionBumpRecord } from "../../wire/index.ts";
 import type { CommandResult, CommitSink } from "./command.ts";
 import type { AuthStore } from "../auth/index.ts";
-import type { Store, ValueStore } from "../mvcc/contract.ts";
+import type { Store } from "../mvcc/contract.ts";
 import type { FeatureLevel } from "./feature-level.ts";
 
 export const revisionBumpKey: Uint8Array = Uint8Array.of(0x62);
@@ -89,7 +89,7 @@ export class RevisionBumps {
 
 interface BumpedParts {
   readonly store: Store;
-  readonly data: ValueStore;
+  readonly data: { readonly revision: number };
   readonly auth: AuthStore;
   readonly features: FeatureLevel;
   readonly bumps: RevisionBumps;

@@ -1,19 +1,14 @@
 // The interface of the data store that the data types use.
 
-import type { LeaseId } from "../../base/index.ts";
+import type { RecordTransaction } from "../records/contract.ts";
 
-export type { DataReader } from "../mvcc/contract.ts";
+export type { DataReader } from "../records/contract.ts";
 
 /** Receives a range of some bytes, which is valid only until it returns. */
 export type TakePart = (bytes: Uint8Array, start: number, end: number) => void;
 
 /** The part of a transaction that changes records. */
-export interface DataWriter {
-  /** Returns undefined when the key is new. Bytes are copied. */
-  put(key: Uint8Array, value: Uint8Array, lease: LeaseId): unknown;
-  delete(key: Uint8Array, wantPrevious: boolean): { readonly deleted: number };
-  /** No key begins with `prefix`, nor ever has: what is written there costs less then. */
-  expectNewKeys?(prefix: Uint8Array): void;
+export interface DataWriter extends Pick<RecordTransaction, "put" | "delete"> {
   /**
    * Announces reads and writes that are certain. Where work is bounded, too much is refused here,
    * before most of it is done in vain. It must not exceed what release 0.2 does, which refuses only

@@ -7,7 +7,7 @@ import {
   successor,
   totalLength,
 } from "../../base/index.ts";
-import type { RowVisitor } from "../mvcc/contract.ts";
+import type { RowVisitor } from "../records/contract.ts";
 import type { Collection, CollectionStore } from "./collections/collection.ts";
 import { copyElements } from "./collections/collection-copy.ts";
 import type { DataReader } from "./data-store.ts";
@@ -355,7 +355,7 @@ export class Database {
    */
   revisionOf(key: Uint8Array): number {
     const entry = this.#entry(key);
-    return entry.type === undefined ? 0 : (this.#reader.meta(entry.head)?.modRevision ?? 0);
+    return entry.type === undefined ? 0 : this.#reader.revisionOf(entry.head);
   }
 
   /**
@@ -373,9 +373,7 @@ export class Database {
    */
   casOf(key: Uint8Array): Cas {
     const { metadata, isChanged, head } = this.#entry(key);
-    return metadata.cas !== 0 || isChanged
-      ? metadata.cas
-      : (this.#reader.meta(head)?.modRevision ?? 0);
+    return metadata.cas !== 0 || isChanged ? metadata.cas : this.#reader.revisionOf(head);
   }
 
   /** Expired keys count until they are removed. */

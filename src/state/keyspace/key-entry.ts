@@ -7,20 +7,19 @@
 // counter of these.
 //
 // The record of a string that has nothing but its value, or a deadline too, is read only if
-// somebody asks for the value: the store knows how it begins (`ValueReader.presence`). So a key
+// somebody asks for the value: the store knows how it begins (`DataReader.presence`). So a key
 // that is not in memory can be overwritten without waiting for the disk.
 
 import {
   CorruptionError,
   emptyBytes,
-  noLease,
   readU64,
   readVarint,
   varintLength,
   writeU64,
   writeVarint,
 } from "../../base/index.ts";
-import { numberMark } from "../mvcc/index.ts";
+import { numberMark } from "../records/index.ts";
 import { Collection, type CollectionStore } from "./collections/collection.ts";
 import { checkDeadline } from "./expiry/expiry-horizon.ts";
 import { isHuge, LongString, type StringPart } from "./strings/long-string.ts";
@@ -419,14 +418,14 @@ export class KeyEntry {
     const deadlineMs = type === undefined ? 0 : this.#deadlineMs;
     const dueMs = isCollection ? (this.#collection?.dueMs ?? this.#storedDueMs) : 0;
     if (this.#storedId !== 0 && this.#storedId !== id) {
-      writer.put(droppedKey(this.#storedId), emptyBytes, noLease);
+      writer.put(droppedKey(this.#storedId), emptyBytes);
     }
     this.#moveRow(deadlineKey, this.#storedDeadlineMs, deadlineMs);
     this.#moveRow(fieldDeadlineKey, this.#storedDueMs, dueMs);
     if (type !== undefined) {
-      writer.put(this.head, this.#record(type, deadlineMs, dueMs, id), noLease);
+      writer.put(this.head, this.#record(type, deadlineMs, dueMs, id));
     } else if (this.#isStored) {
-      writer.delete(this.head, false);
+      writer.delete(this.head, true);
     }
     this.#isStored = type !== undefined;
     this.#storedId = id;
@@ -443,10 +442,10 @@ export class KeyEntry {
   #moveRow(keyOf: typeof deadlineKey, fromMs: number, toMs: number): void {
     const { writer } = this.#store;
     if (fromMs !== toMs && fromMs !== 0) {
-      writer.delete(keyOf(fromMs, this.head), false);
+      writer.delete(keyOf(fromMs, this.head));
     }
     if (fromMs !== toMs && toMs !== 0) {
-      writer.put(keyOf(toMs, this.head), emptyBytes, noLease);
+      writer.put(keyOf(toMs, this.head), emptyBytes);
     }
   }
 

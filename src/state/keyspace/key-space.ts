@@ -3,7 +3,7 @@
 // The state has a clock that only the log moves (expiry/clock.ts). So all members agree on what has
 // expired, and a key is gone for everybody at the same entry.
 
-import { AssertionError, emptyBytes, noLease, readU64, writeU64 } from "../../base/index.ts";
+import { AssertionError, emptyBytes, readU64, writeU64 } from "../../base/index.ts";
 import { readClock, type StateClock } from "./expiry/clock.ts";
 import type { CollectionStore } from "./collections/collection.ts";
 import type { DataReader, DataWriter } from "./data-store.ts";
@@ -188,7 +188,7 @@ export class KeySpace implements StateClock {
     // A time to clear it, or reservations.
     const hasMore = (this.reader.value(spaceKey(index))?.length ?? 6) > 6;
     if (keyCount > 0) {
-      this.#writer.put(emptiedKey(space), emptyBytes, noLease);
+      this.#writer.put(emptiedKey(space), emptyBytes);
       this.#place(index, this.takeId());
     } else if (hasMore) {
       this.#place(index, space);
@@ -205,10 +205,10 @@ export class KeySpace implements StateClock {
     const record = new Uint8Array(14);
     writeU48(record, 0, space);
     writeU64(record, 6, atMs);
-    this.#writer.put(spaceKey(index), record, noLease);
+    this.#writer.put(spaceKey(index), record);
     // Without a key that expires then nothing would move the clock.
     const nameless = headKey(space, 0, emptyBytes);
-    this.#writer.put(deadlineKey(atMs, nameless), emptyBytes, noLease);
+    this.#writer.put(deadlineKey(atMs, nameless), emptyBytes);
   }
 
   /** Clears a database whose time has come, and returns the space that it has now. */
@@ -219,8 +219,8 @@ export class KeySpace implements StateClock {
     const next = this.takeId();
     const record = new Uint8Array(6);
     writeU48(record, 0, next);
-    this.#writer.put(emptiedKey(space), emptyBytes, noLease);
-    this.#writer.put(spaceKey(index), record, noLease);
+    this.#writer.put(emptiedKey(space), emptyBytes);
+    this.#writer.put(spaceKey(index), record);
     return next;
   }
 
@@ -237,7 +237,7 @@ export class KeySpace implements StateClock {
   #place(index: number, space: number): void {
     const record = new Uint8Array(6);
     writeU48(record, 0, space);
-    this.#writer.put(spaceKey(index), record, noLease);
+    this.#writer.put(spaceKey(index), record);
     this.database(index).flush();
     this.#databases[index] = undefined;
     this.#reservedBits &= ~(1 << index);
@@ -262,7 +262,7 @@ export class KeySpace implements StateClock {
     const id = record === undefined ? databaseCount : readU64(record, 0);
     const next = new Uint8Array(8);
     writeU64(next, 0, id + 1);
-    this.#writer.put(nextIdKey, next, noLease);
+    this.#writer.put(nextIdKey, next);
     return id;
   }
 }

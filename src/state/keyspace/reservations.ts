@@ -6,7 +6,6 @@
 // behind the space and the clearing time in the record of their database, which each transaction
 // reads anyway. So they cost nothing while there are none, and emptying or swapping ends them all.
 
-import { noLease } from "../../base/index.ts";
 import type { DataReader, DataWriter } from "./data-store.ts";
 import { readU48, spaceKey, writeU48 } from "./records.ts";
 
@@ -87,6 +86,6 @@ export class Reservations {
       writeU48(record, at, hash);
       writeU48(record, at + 6, id);
     });
-    this.#writer.put(this.#key, record, noLease);
+    this.#writer.put(this.#key, record);
   }
 }

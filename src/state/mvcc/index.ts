@@ -9,7 +9,7 @@
 //   cache        which blocks stay in memory
 //   transaction  writes, and their undo log
 //   range        etcd's ranges
-//   values       reads by key and rank, for the data store
+//   values       reads by key and rank, for the data store of release 0.2 until it is migrated
 //   compaction   marks dead events, and sweeps their blocks
 //   recovery     checkpoints, and the redo at a start
 //   backup       export, import and hashes
@@ -34,7 +34,6 @@
 // Costs:
 // - Put: a search of two directory levels and a page, one append, one entry overwritten. A key that
 //   the transaction has read is not searched again (transaction/located-keys.ts).
-// - New keys of one collection: an append for each, then whole pages (transaction/new-keys.ts).
 // - Long deletion: an event and a tombstone for each key, written page by page.
 // - Point read: the same search, then a block. The newest pair of a key that was read before is
 //   found without a search (cache/known-pairs.ts).
@@ -42,7 +41,6 @@
 //   pages in which keys were created or deleted since.
 // - Range: pages up to the limit and the blocks of the returned pairs, or joined copies where
 //   ranges read often (range/joined-pairs.ts).
-// - Search for a value: the pages, and the blocks of those that have changed.
 // - Tombstones are skipped by a bitmap of the page and by sums of its group.
 // - Old version: at most 8 events on each of 7 levels, however many versions (history/versions.ts).
 // - Compaction: proportional to the compacted changes, in chunks.
@@ -61,10 +59,9 @@
 // test/state/mvcc: the scripts first, then test/state/mvcc/support/workload.ts.
 
 export { blockName as positionName } from "./cache/block-cache.ts";
-export { MissingRecords, numberMark } from "./contract.ts";
 export { HistoryImport } from "./backup/import.ts";
 export type { ImportedEvent } from "./backup/import.ts";
 export { Recovery } from "./recovery/recovery.ts";
 export { type RedoPart, RedoPlan } from "./recovery/redo-plan.ts";
-export { dataRecords, isDataRecord, mainRecords, nameOfRecord } from "./recovery/record-keys.ts";
+export { dataRecords, isDataRecord, mainRecords } from "./recovery/record-keys.ts";
 export { storeConfigDefault, type StoreConfig } from "./state.ts";

@@ -3,10 +3,9 @@
 // checks: the engine has verified the checksum of every record. Variable-width numbers are read
 // with bounds checks, since they determine their own length.
 
-import { CorruptionError, joinHalves, noLease, toLeaseId, writeU32 } from "../../base/index.ts";
+import { CorruptionError, noLease, toLeaseId, writeU32 } from "../../base/index.ts";
 import type { LeaseId } from "../../base/index.ts";
-
-const two32 = 0x1_0000_0000;
+import { getU32 } from "../paging/index.ts";
 
 export function getU24(b: Uint8Array, at: number): number {
   return ((b[at] as number) << 16) | ((b[at + 1] as number) << 8) | (b[at + 2] as number);
@@ -16,16 +15,6 @@ export function setU24(b: Uint8Array, at: number, value: number): void {
   b[at] = value >>> 16;
   b[at + 1] = value >>> 8;
   b[at + 2] = value;
-}
-
-export function getU32(b: Uint8Array, at: number): number {
-  return (
-    (((b[at] as number) << 24) |
-      ((b[at + 1] as number) << 16) |
-      ((b[at + 2] as number) << 8) |
-      (b[at + 3] as number)) >>>
-    0
-  );
 }
 
 /** The first four bytes of `b` from `at` to `end` as a number, zeros behind a shorter piece. */
@@ -38,18 +27,6 @@ export function headOf(b: Uint8Array, at: number, end: number): number {
     head = head * 256 + (i < end ? (b[i] as number) : 0);
   }
   return head;
-}
-
-/** Six bytes hold any revision or version that this store can reach (2^48). */
-export function getU48(b: Uint8Array, at: number): number {
-  return joinHalves(((b[at] as number) << 8) | (b[at + 1] as number), getU32(b, at + 2));
-}
-
-export function setU48(b: Uint8Array, at: number, value: number): void {
-  const high = value < two32 ? 0 : Math.floor(value / two32);
-  b[at] = high >>> 8;
-  b[at + 1] = high;
-  writeU32(b, at + 2, value >>> 0);
 }
 
 export function getLease(b: Uint8Array, at: number): LeaseId {
@@ -149,19 +126,4 @@ export class VarintReader {
     }
     return this.at;
   }
-}
-
-/** For caches in memory; it is never stored. */
-export function hashOfPart(bytes: Uint8Array, start: number, end: number): number {
-  let hash = end - start;
-  let at = start;
-  for (; at + 4 <= end; at += 4) {
-    hash = Math.imul(hash ^ getU32(bytes, at), 0x9e37_79b1);
-    hash ^= hash >>> 15;
-  }
-  for (; at < end; at++) {
-    hash = Math.imul(hash ^ (bytes[at] as number), 0x9e37_79b1);
-  }
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
-  return hash ^ (hash >>> 13);
 }

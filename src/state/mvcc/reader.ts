@@ -11,20 +11,22 @@ import type {
   KeyMeta,
   KeyRange,
   PairTest,
-  Presence,
   RangeQuery,
   RangeResult,
+  StoredEvent,
+  StoredKeyValue,
+  StoreReader,
+  ValueTransaction,
+} from "./contract.ts";
+import type {
+  Presence,
   ReadAhead,
   RowVisitor,
   SearchQuery,
   SearchResult,
-  StoredEvent,
-  StoredKeyValue,
-  StoreReader,
-  ValueReader,
+  DataReader,
   ValueRow,
-  ValueTransaction,
-} from "./contract.ts";
+} from "../records/contract.ts";
 import { readEvent, toCommits } from "./history/event.ts";
 import { everyPair } from "./range/every-pair.ts";
 import {
@@ -44,7 +46,7 @@ import { attachedKeyAt, attachmentKey, attachmentsEnd } from "./tree/attachments
 import type { StoreState } from "./state.ts";
 import type { Writer } from "./transaction/transaction.ts";
 
-export class Reader implements StoreReader, ValueReader {
+export class Reader implements StoreReader, DataReader {
   protected readonly state: StoreState;
 
   constructor(state: StoreState) {
@@ -86,6 +88,10 @@ export class Reader implements StoreReader, ValueReader {
         this.state.loadOrThrow(error);
       }
     }
+  }
+
+  revisionOf(key: Uint8Array): number {
+    return this.meta(key)?.modRevision ?? 0;
   }
 
   get(key: Uint8Array): StoredKeyValue | undefined {
@@ -265,16 +271,6 @@ export class OpenTransaction extends Reader implements ValueTransaction {
     for (;;) {
       try {
         return this.#writer.delete(key, wantPrevious);
-      } catch (error) {
-        this.state.loadOrThrow(error);
-      }
-    }
-  }
-
-  expectNewKeys(prefix: Uint8Array): void {
-    for (;;) {
-      try {
-        return this.#writer.expectNewKeys(prefix);
       } catch (error) {
         this.state.loadOrThrow(error);
       }

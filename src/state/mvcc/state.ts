@@ -4,7 +4,8 @@ import { assert, CorruptionError } from "../../base/index.ts";
 import { blockLayout } from "./tree/block-entry.ts";
 import { blockCapacityBytes } from "./history/block-size.ts";
 import type { BlockName } from "./cache/cached-blocks.ts";
-import { type LoadedRecord, MissingRecords, type RecordSource } from "./contract.ts";
+import type { LoadedRecord, RecordSource } from "../paging/contract.ts";
+import { MissingRecords } from "../paging/index.ts";
 import { History } from "./history/history.ts";
 import { EventHead } from "./history/history-block.ts";
 import {
@@ -16,7 +17,6 @@ import {
   modSubAt,
 } from "./tree/key-entry.ts";
 import { LocatedKeys } from "./transaction/located-keys.ts";
-import { NewKeys } from "./transaction/new-keys.ts";
 import { OutdatedBlocks } from "./cache/outdated-blocks.ts";
 import { PageTree } from "./tree/page-tree.ts";
 import { CountBounds } from "./tree/page-walk.ts";
@@ -112,7 +112,6 @@ export class StoreState {
   readonly keys: PageTree;
   /** Of `keys`, for the transaction that is in progress. */
   readonly located: LocatedKeys;
-  readonly newKeys: NewKeys;
   readonly leases: PageTree;
   readonly history: History;
   /** Not in the data store, which soon compacts by itself. */
@@ -160,7 +159,6 @@ export class StoreState {
     const layout = isOfData ? dataKeyLayout : keyLayout;
     this.keys = new PageTree(layout, this.pager, of(keyLayout.id));
     this.located = new LocatedKeys(this.keys);
-    this.newKeys = new NewKeys(this.keys);
     this.leases = new PageTree(leaseLayout, this.pager, of(leaseLayout.id));
     this.history = new History(this.pager, of(blockLayout.id), (bodyBytes) =>
       blockCapacityBytes(this, bodyBytes),

@@ -6,20 +6,16 @@ import { CacheShare, unreadBytesMax } from "./cache/cache-share.ts";
 import { CheckpointBuilder } from "./recovery/checkpoint.ts";
 import { Compactor } from "./compaction/compaction.ts";
 import type {
-  Checkpoint,
   Commit,
   HashWalk,
   HistoryExport,
-  LoadedRecord,
-  PendingLoad,
-  PinnedReader,
-  RecordSource,
   StoredEvent,
   Transacted,
-  ValueExport,
   ValueStore,
   ValueTransaction,
 } from "./contract.ts";
+import type { PinnedReader } from "../records/contract.ts";
+import type { Checkpoint, LoadedRecord, PendingLoad, RecordSource } from "../paging/contract.ts";
 import { Exporter } from "./backup/export.ts";
 import { KvHash } from "./backup/hash.ts";
 import { NewestPositions } from "./backup/newest-positions.ts";
@@ -29,7 +25,6 @@ import { weightBelow } from "./values/weight-below.ts";
 import { OpenTransaction, Reader } from "./reader.ts";
 import type { StoreState } from "./state.ts";
 import { Writer } from "./transaction/transaction.ts";
-import { ValueExporter } from "./backup/value-export.ts";
 
 /** Nobody waits for a checkpoint of less: it would free little for what it costs. */
 const checkpointBytesMin = 1024 * 1024;
@@ -99,7 +94,6 @@ export class MvccStore extends Reader implements ValueStore {
       return { value, commit: undefined };
     }
     const { state } = this;
-    this.#writer.settle();
     state.revision++;
     state.pager.revision = state.revision;
     this.#writer.commit();
@@ -163,6 +157,10 @@ export class MvccStore extends Reader implements ValueStore {
 
   pin(): PinnedReader {
     return new PinnedRevision(this.whole);
+  }
+
+  get isPinned(): boolean {
+    return this.state.pinned.length > 0;
   }
 
   checkpoint(): Checkpoint {
@@ -231,10 +229,6 @@ export class MvccStore extends Reader implements ValueStore {
 
   beginExport(): HistoryExport {
     return new Exporter(this.state);
-  }
-
-  beginValueExport(): ValueExport {
-    return new ValueExporter(this.state);
   }
 
   isOrphan(key: Uint8Array): boolean {

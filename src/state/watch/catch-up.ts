@@ -3,7 +3,7 @@
 
 import { CorruptionError, lowerBound } from "../../base/index.ts";
 import type { Revision, Rng } from "../../base/index.ts";
-import { MissingRecords } from "../mvcc/index.ts";
+import { MissingRecords } from "../paging/index.ts";
 import type { Commit, StoredEvent, StoreReader } from "../mvcc/contract.ts";
 import type { WatchEvent } from "./contract.ts";
 import { EventViews } from "./events.ts";

@@ -2,7 +2,7 @@
 // protocol can encode it once.
 
 import { equalBytes } from "../../base/index.ts";
-import { MissingRecords, nameOfRecord } from "../mvcc/index.ts";
+import { MissingRecords, nameOfRecord } from "../paging/index.ts";
 import type { StoredEvent, StoreReader } from "../mvcc/contract.ts";
 import type { WatchEvent } from "./contract.ts";
 import { variantNoDelete, variantNoPut, variantPrevious } from "./watcher.ts";

@@ -21,7 +21,7 @@
 
 import { assert } from "../../base/index.ts";
 import type { Revision, Rng } from "../../base/index.ts";
-import { MissingRecords } from "../mvcc/index.ts";
+import { MissingRecords } from "../paging/index.ts";
 import type { Commit, StoredEvent, StoreReader } from "../mvcc/contract.ts";
 import { CatchUpReading } from "./catch-up.ts";
 import type { CatchUpRead } from "./catch-up.ts";

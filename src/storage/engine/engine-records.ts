@@ -39,6 +39,7 @@ const ownKeyBytes = 13;
 const linkValueBytes = 24;
 const fileValueBytes = 8;
 const pointerBytes = 20;
+export const storedPointerBytes: number = checksumBytes + pointerBytes;
 const pointerSeed = 1;
 
 /** Where the engine's own rows of each kind are. */
@@ -80,7 +81,7 @@ export interface CheckedPointer extends ValuePointer {
 
 /** The row for a value that lies in the value log. */
 export function sealPointer(key: Uint8Array, pointer: CheckedPointer): Uint8Array {
-  const stored = newOffHeapBytes(checksumBytes + pointerBytes);
+  const stored = newOffHeapBytes(storedPointerBytes);
   writeU32(stored, 4, pointer.file);
   writeU64(stored, 8, pointer.offset);
   writeU32(stored, 16, pointer.length);
@@ -132,12 +133,10 @@ export function checkLoggedValue(
   }
 }
 
-/** What a deletion adds to its batch's hash, where a put adds its checksum. */
-export function hashDeletion(key: Uint8Array): number {
-  return ~checksum(key);
-}
-
-/** Hash of a batch from what its operations add, in order, continuing from the link before it. */
+/**
+ * Hash of a batch, continuing from the link before it. A put adds its checksum, and a deletion the
+ * complement of that of its key.
+ */
 export function hashBatch(checksums: Uint32Array, previousHash: number): number {
   const bytes = new Uint8Array(checksums.buffer, checksums.byteOffset, checksums.byteLength);
   return checksum(bytes, previousHash);

@@ -8,7 +8,7 @@
 //   CorruptionError that names the key. Batches are linked by hashes. Opening verifies the links
 //   since the last synced batch, so a missing batch is noticed.
 // - After a failed write every later call fails with StorageError, and the node must stop.
-// - Keys that are passed in are copied. Returned values belong to the caller.
+// - What is passed in is not used once the call has ended. Returned values belong to the caller.
 
 export type BatchOperation =
   | {
@@ -49,9 +49,12 @@ export interface EngineReader {
   getMany(keys: readonly Uint8Array[], options?: ReadOptions): Promise<(Uint8Array | undefined)[]>;
   /**
    * The same, never exact, while the thread waits for the disk. Undefined when only `getMany` can
-   * tell.
+   * tell. The value of a single key may come as a view of `scratch`.
    */
-  getManySync?(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined;
+  getManySync?(
+    keys: readonly Uint8Array[],
+    scratch?: Uint8Array,
+  ): (Uint8Array | undefined)[] | undefined;
   /** Rows in key order, in chunks of bounded size. */
   scan(range: ScanRange): AsyncIterable<readonly Row[]>;
 }
@@ -69,10 +72,10 @@ export interface Engine extends EngineReader {
   /**
    * Gives the disk space of deleted and replaced rows back, piece by piece, while reads and writes
    * go on; a call while one is under way joins it. Leaves the disk to others half of the time,
-   * unless `isPressing`. Resolves with what was won, bytes. Absent where space is given back at
-   * once.
+   * unless `isPressing`. It leaves `keptBytes` of garbage beyond the usual share, that which is the
+   * dearest to free. Resolves with what was won, bytes. Absent where space is given back at once.
    */
-  reclaim?(isPressing?: () => boolean): Promise<number>;
+  reclaim?(isPressing?: () => boolean, keptBytes?: number): Promise<number>;
   /** The paths without which it could not be opened again; none once it is closed. */
   neededFiles?(): Promise<readonly string[]>;
   close(): Promise<void>;

@@ -13,11 +13,8 @@
 // merges. It also merges a table after every hundred reads that looked into it in vain, however
 // full its level is. With pages in its tables, random reads made it write all of them again and
 // again.
-//
-// Reads use the thread pool, although a synchronous read would be faster (3 us instead of 56 us
-// alone, 7 us each among many). On a failing disk a synchronous read would stop heartbeats.
-// Frequently read data is cached above the engine.
 
+import { setImmediate } from "node:timers/promises";
 import { Level } from "level";
 import { CorruptionError, StorageError, adviceToRejoin, offHeap } from "../../base/index.ts";
 import { BatchLinks } from "./batch-links.ts";
@@ -31,12 +28,10 @@ import {
   fileKey,
   fileRange,
   hashBatch,
-  hashDeletion,
   journalRange,
   linkKey,
   linkRange,
   linkValue,
-  openStored,
   openValue,
   readFileEnd,
   readLink,
@@ -46,18 +41,11 @@ import {
 } from "./engine-records.ts";
 import { GuardedDeletions } from "./level-deletions.ts";
 import { LevelLogs } from "./level-logs.ts";
-import {
-  LevelReader,
-  inPieces,
-  isPointer,
-  loadValues,
-  readFailure,
-  readNewest,
-  scanStored,
-} from "./level-reader.ts";
+import { LevelReader, readFailure, readNewest, scanStored } from "./level-reader.ts";
 import type { Database, StoredRow, ViewPoint } from "./level-reader.ts";
 import { RowReclaimer } from "./level-reclaim.ts";
 import { levelFiles } from "../needed-files.ts";
+import { ValueCopier } from "./value-copier.ts";
 import { ValueLog } from "./value-log.ts";
 import type { ValueLogOptions } from "./value-log.ts";
 import { reclaimValues } from "./value-reclaim.ts";
@@ -77,10 +65,10 @@ const linkedBytes = 4 * writeBufferBytes;
 const sizeAgeMsMax = 2000;
 /** Smaller values stay in LevelDB, whose row for a pointer has 24 bytes. */
 const placedBytesMin = 256;
-/** Values that are copied with one sync. In smaller pieces a busy member frees too slowly. */
-const rewrittenBytesMax = 2 * 1024 * 1024;
 /** Rows that a pass looks at in one event loop tick, of which a busy member has few. */
 const countedBytesMax = 2 * 1024 * 1024;
+/** A large batch is filled in slices of some milliseconds. */
+const operationsAtOnce = 1024;
 const allRows: ScanRange = { from: new Uint8Array(0), to: reservedFrom };
 
 type Batch = ReturnType<Database["batch"]>;
@@ -212,6 +200,7 @@ class LevelEngine implements Engine {
   #measuring: Promise<void> | undefined;
   #reclaiming: Promise<number> | undefined;
   readonly #rows: RowReclaimer;
+  readonly #copier: ValueCopier;
   readonly #views = new Set<ViewPoint>();
 
   constructor(
@@ -226,6 +215,12 @@ class LevelEngine implements Engine {
     this.#logs = new LevelLogs(database);
     this.#values = values;
     this.#reader = new LevelReader(database, values, undefined, () => this.#checkUsable());
+    this.#copier = new ValueCopier({
+      database,
+      values,
+      alone: (work) => this.#alone(work),
+      write: (batch) => this.#write(batch, false),
+    });
     this.#rows = new RowReclaimer({
       database,
       touch: (keys) => this.#alone(() => this.#touch(keys)),
@@ -240,8 +235,11 @@ class LevelEngine implements Engine {
     return this.#deletions.lookUp(this.#reader.getMany(keys, options));
   }
 
-  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
-    return this.#reader.getManySync(keys);
+  getManySync(
+    keys: readonly Uint8Array[],
+    scratch?: Uint8Array,
+  ): (Uint8Array | undefined)[] | undefined {
+    return this.#reader.getManySync(keys, scratch);
   }
 
   scan(range: ScanRange): AsyncIterable<readonly Row[]> {
@@ -328,15 +326,15 @@ class LevelEngine implements Engine {
     return this.#measuring;
   }
 
-  reclaim(isPressing: () => boolean = () => false): Promise<number> {
+  reclaim(isPressing: () => boolean = () => false, keptBytes = 0): Promise<number> {
     this.#checkUsable();
-    this.#reclaiming ??= this.#reclaim(isPressing).finally(() => {
+    this.#reclaiming ??= this.#reclaim(isPressing, keptBytes).finally(() => {
       this.#reclaiming = undefined;
     });
     return this.#reclaiming;
   }
 
-  async #reclaim(isPressing: () => boolean): Promise<number> {
+  async #reclaim(isPressing: () => boolean, keptBytes: number): Promise<number> {
     const valueBytes = this.#values.sizeBytes;
     let wonBytes: number;
     try {
@@ -345,11 +343,13 @@ class LevelEngine implements Engine {
         fileBytes: () => this.#values.fileBytes,
         endFile: () => this.#alone(async () => this.#values.endFile()),
         rows: () => this.#holding(scanStored(this.#database, undefined, allRows, countedBytesMax)),
-        rewrite: (keys, file) => this.#alone(() => this.#rewrite(keys, file)),
+        beginScans: () => this.#copier.begin(),
+        rewrite: (rows) => this.#copier.copy(rows),
         forget: (files) => this.#forget(files),
         isHeld: (file) => [...this.#views].some(({ lastFile }) => file <= lastFile),
         isStopped: () => this.#isStopped(),
         isPressing,
+        keptBytes,
       });
       wonBytes = reclaimed.wonBytes;
       if (!this.#isStopped()) {
@@ -358,6 +358,8 @@ class LevelEngine implements Engine {
       }
     } catch (error) {
       throw readFailure(`reclaiming space in ${this.#database.location}`, error);
+    } finally {
+      this.#copier.end();
     }
     await this.measure();
     return wonBytes;
@@ -389,15 +391,20 @@ class LevelEngine implements Engine {
     const checksums = new Uint32Array(operations.length);
     let sizeBytes = 0;
     for (const [i, operation] of operations.entries()) {
+      if (i % operationsAtOnce === operationsAtOnce - 1) {
+        await setImmediate();
+      }
       const key = offHeap(operation.key);
       assertKeyIsFree(key);
       sizeBytes += key.length;
+      const keySum = checksum(key);
+      this.#copier.noteWrite(keySum);
       if (operation.kind === "delete") {
-        checksums[i] = hashDeletion(key);
+        checksums[i] = ~keySum;
         this.#deletions.delete(batch, key);
       } else if (pointer !== undefined && goesToValueLog(operation)) {
         const { value } = operation;
-        const sum = checksum(value, checksum(key));
+        const sum = checksum(value, keySum);
         const stored = sealPointer(key, { file: pointer.file, offset, length: value.length, sum });
         this.#deletions.put(batch, key, stored);
         checksums[i] = sum;
@@ -419,23 +426,6 @@ class LevelEngine implements Engine {
     }
     await this.#commit(batch, sync, link.number);
     this.#links.written(link, drop.length, sync);
-  }
-
-  /** Writes the values anew, behind all others, that keys still have in a file. */
-  async #rewrite(keys: readonly Uint8Array[], file: number): Promise<void> {
-    const now = await readNewest(this.#database, keys);
-    const same = keys.flatMap((key, i): StoredRow[] => {
-      const stored = now[i];
-      const found = stored && openStored(key, stored);
-      return stored && isPointer(found) && found.file === file ? [[key, stored]] : [];
-    });
-    for (const { keys, found } of inPieces(same, rewrittenBytesMax)) {
-      const values = await loadValues(this.#values, keys, found);
-      const batch = keys.map(
-        (key, i) => ({ kind: "put", key, value: values[i] as Uint8Array, isApart: true }) as const,
-      );
-      await this.#write(batch, false);
-    }
   }
 
   /** Writes rows as they are; where there is none, a deletion, which changes nothing either. */

@@ -95,16 +95,22 @@ export class LevelReader implements EngineReader {
     }
   }
 
-  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
+  getManySync(
+    keys: readonly Uint8Array[],
+    scratch?: Uint8Array,
+  ): (Uint8Array | undefined)[] | undefined {
     this.#check();
     try {
       const found = keys.map((key) => {
-        const stored = this.#database.getSync(key, { snapshot: this.#snapshot });
+        // Without options `level` takes a shorter way.
+        const stored =
+          this.#snapshot === undefined
+            ? this.#database.getSync(key)
+            : this.#database.getSync(key, { snapshot: this.#snapshot });
         return stored && openStored(key, stored);
       });
-      return found.some(this.#isGone)
-        ? undefined
-        : withValues(keys, found, this.#values.readSync(found.filter(isPointer)));
+      const loaded = this.#values.readSync(found.filter(isPointer), scratch);
+      return loaded && withValues(keys, found, loaded);
     } catch (error) {
       throw readFailure(`reading the store in ${this.#database.location}`, error);
     }

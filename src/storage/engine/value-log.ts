@@ -13,7 +13,7 @@
 // - After a crash there may be unused bytes after the last known end of a file. They are deleted
 //   with it.
 
-import { closeSync, constants, openSync, readSync, readv } from "node:fs";
+import { constants, readSync, readv } from "node:fs";
 import { open, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
@@ -28,11 +28,11 @@ import {
 } from "../durable-files.ts";
 import { type JoinedRead, joinReads, type ValuePointer } from "./value-pointers.ts";
 
-/** A file holds this much, or the given share of all: so there are some hundred, not thousands. */
+/** A file holds this much, or the given share of all: so there are about a hundred at most. */
 const fileBytesUsual = 32 * 1024 * 1024;
-const fileShare = 1 / 64;
-/** Files kept open. A store may have hundreds, and the process may open few (src/net/listener). */
-const openFilesMax = 64;
+const fileShare = 1 / 32;
+/** Files kept open. A store may have more, and the process may open few (src/net/listener). */
+const openFilesMax = 96;
 /** Reads that one caller has under way: the thread pool is the log's, too. */
 const lanes = 8;
 
@@ -41,6 +41,8 @@ interface ValueFile {
   sizeBytes: number;
   /** Opened when it is first needed. */
   handle: Promise<FileHandle> | undefined;
+  /** Of the handle, from when it is open until it begins to be closed. */
+  descriptor?: number | undefined;
   /** Reads and writes under way: the file stays open for them. */
   uses: number;
 }
@@ -181,23 +183,24 @@ export class ValueLog {
     return values;
   }
 
-  /** The same while the thread waits. The files must be there (`has`). */
-  readSync(pointers: readonly ValuePointer[]): Uint8Array[] {
-    return pointers.map(({ file: number, offset, length }) => {
-      const value = new Uint8Array(length);
+  /** The same while the thread waits; undefined unless their files are open. `read` opens them. */
+  readSync(pointers: readonly ValuePointer[], scratch?: Uint8Array): Uint8Array[] | undefined {
+    const values: Uint8Array[] = [];
+    for (const { file: number, offset, length } of pointers) {
+      const descriptor = this.#files.get(number)?.descriptor;
+      if (descriptor === undefined) {
+        return undefined;
+      }
+      const fits = pointers.length === 1 && scratch !== undefined && length <= scratch.length;
+      const value = fits ? scratch.subarray(0, length) : new Uint8Array(length);
       try {
-        // Those that are kept open may be on their way to be opened or closed.
-        const file = openSync(this.#path(number), constants.O_RDONLY);
-        try {
-          this.#checkLength(number, offset, readSync(file, value, 0, length, offset), length);
-        } finally {
-          closeSync(file);
-        }
+        this.#checkLength(number, offset, readSync(descriptor, value, 0, length, offset), length);
       } catch (error) {
         throw storageFailure(`reading ${this.#path(number)}`, error);
       }
-      return value;
-    });
+      values.push(value);
+    }
+    return values;
   }
 
   /** Until the returned function is called, no file with a number up to `lastFile` goes. */
@@ -278,7 +281,9 @@ export class ValueLog {
     this.#opened.delete(file);
     this.#opened.add(file);
     try {
-      return await work(await this.#open(file));
+      const handle = await this.#open(file);
+      file.descriptor = this.#isClosed ? undefined : handle.fd;
+      return await work(handle);
     } finally {
       file.uses--;
       if (this.#opened.size > openFilesMax) {
@@ -359,6 +364,7 @@ function readInto(file: number, values: readonly Uint8Array[], offset: number): 
 }
 
 async function closeFile(file: ValueFile): Promise<void> {
+  file.descriptor = undefined;
   const handle = await file.handle?.catch(() => undefined);
   await handle?.close();
 }

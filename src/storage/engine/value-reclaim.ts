@@ -18,8 +18,8 @@
 // replaced in the meantime are skipped. A file is deleted only after every row that referred to it
 // is durable in its new form.
 
-import { assert, greatestOf } from "../../base/index.ts";
-import { openStored } from "./engine-records.ts";
+import { assert, concatBytes, greatestOf } from "../../base/index.ts";
+import { openStored, storedPointerBytes } from "./engine-records.ts";
 import { keyOf, nameOf } from "./key-names.ts";
 import { restSince } from "./level-reclaim.ts";
 import { isPointer } from "./level-reader.ts";
@@ -30,7 +30,7 @@ const deadShareMax = 1 / 8;
 /** Smaller files than this share of a full one are cleared when there are too many of them. */
 const smallShare = 1 / 4;
 const smallFilesMax = 16;
-/** Values written in one go, bytes. */
+/** Values copied between two pauses, bytes. */
 const stepBytes = 4 * 1024 * 1024;
 /** Keys that one scan remembers: some ten MiB. What is behind them is counted again. */
 const listedKeysMax = 250_000;
@@ -48,8 +48,10 @@ export interface ReclaimedStore {
   endFile(): Promise<void>;
   /** All rows, as they are stored. */
   rows(): AsyncIterable<readonly StoredRow[]>;
-  /** Writes anew the values that these keys still have in a file. */
-  rewrite(keys: readonly Uint8Array[], file: number): Promise<void>;
+  /** Scans follow, and `rewrite` for rows that they find. */
+  beginScans(): Promise<void>;
+  /** Writes the values of these rows anew, unless their keys have got others. */
+  rewrite(rows: readonly StoredRow[]): Promise<void>;
   /** Removes files that no row names any more, after all that was written is durable. */
   forget(files: readonly number[]): Promise<void>;
   /** Whether a view may read the file, which then stays on the disk when it is removed. */
@@ -57,6 +59,8 @@ export interface ReclaimedStore {
   isStopped(): boolean;
   /** Whether more is dead than should be: then the pass does not pause. */
   isPressing(): boolean;
+  /** What may stay dead beyond the usual share. */
+  readonly keptBytes: number;
 }
 
 interface CountedFile {
@@ -64,7 +68,7 @@ interface CountedFile {
   readonly sizeBytes: number;
   aliveBytes: number;
   aliveValues: number;
-  /** Of its values, as `nameOf` gives them, sorted; undefined where they were not kept. */
+  /** Of its values, as `listed` gives them, sorted; undefined where they were not kept. */
   keys: string[] | undefined;
 }
 
@@ -81,17 +85,18 @@ export async function reclaimValues(
 ): Promise<Reclaimed> {
   let wonBytes = 0;
   for (;;) {
+    await store.beginScans();
     const { files, rowBytes } = await countFiles(store, keysMax);
     const clearable = files.filter((file) => mayClear(store, file));
-    const wasteful = wastefulFiles(clearable, store.fileBytes());
-    const listed = firstOf(wasteful, keysMax);
-    if (listed.length > 0 && !store.isStopped()) {
+    const wasteful = wastefulFiles(clearable, store);
+    const chosen = firstOf(wasteful, keysMax);
+    if (chosen.length > 0 && !store.isStopped()) {
       await store.endFile();
-      wonBytes += await clearFiles(store, listed);
+      wonBytes += await clearFiles(store, chosen);
       // What was copied is older than what comes, and will be dead earlier.
       await store.endFile();
     }
-    if (listed.length === wasteful.length || store.isStopped()) {
+    if (chosen.length === wasteful.length || store.isStopped()) {
       return { rowBytes, wonBytes };
     }
   }
@@ -122,7 +127,7 @@ async function countFiles(
       if (file !== undefined && isPointer(found)) {
         file.aliveBytes += found.length;
         file.aliveValues++;
-        keptKeys += keepKey(file, key, keptKeys < keysMax);
+        keptKeys += keepKey(file, [key, stored], keptKeys < keysMax);
       }
     }
   }
@@ -145,21 +150,35 @@ async function* pacedRows(store: ReclaimedStore): AsyncGenerator<readonly Stored
 }
 
 /** Adds to the list of a file, or gives the list up. Returns how many more keys are kept now. */
-function keepKey(file: CountedFile, key: Uint8Array, hasCapacity: boolean): number {
+function keepKey(file: CountedFile, row: StoredRow, hasCapacity: boolean): number {
   const { keys } = file;
   if (keys === undefined) {
     return 0;
   }
   if (hasCapacity && deadBytesOf(file) > file.sizeBytes * deadShareMax) {
-    keys.push(nameOf(key));
+    keys.push(listed(row));
     return 1;
   }
   file.keys = undefined;
   return -keys.length;
 }
 
+/** A row with a pointer as a string, which takes a fraction of the memory. */
+function listed([key, stored]: StoredRow): string {
+  return nameOf(concatBytes([stored, key]));
+}
+
+function rowOf(text: string): StoredRow {
+  const bytes = keyOf(text);
+  return [bytes.subarray(storedPointerBytes), bytes.subarray(0, storedPointerBytes)];
+}
+
 /** What is to be cleared, the deadest file first. */
-function wastefulFiles(files: readonly CountedFile[], fullBytes: number): readonly CountedFile[] {
+function wastefulFiles(
+  files: readonly CountedFile[],
+  store: ReclaimedStore,
+): readonly CountedFile[] {
+  const fullBytes = store.fileBytes();
   const small = files.filter(({ sizeBytes }) => sizeBytes < fullBytes * smallShare);
   const joined = new Set(small.length > smallFilesMax ? small : []);
   let sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
@@ -167,7 +186,8 @@ function wastefulFiles(files: readonly CountedFile[], fullBytes: number): readon
   return [...files]
     .sort((a, b) => deadBytesOf(b) / b.sizeBytes - deadBytesOf(a) / a.sizeBytes)
     .filter((file) => {
-      const isWasteful = file.aliveValues === 0 || deadBytes > sizeBytes * deadShareMax;
+      const isWasteful =
+        file.aliveValues === 0 || deadBytes > sizeBytes * deadShareMax + store.keptBytes;
       if (isWasteful) {
         sizeBytes -= deadBytesOf(file);
         deadBytes -= deadBytesOf(file);
@@ -220,8 +240,8 @@ async function copyValues(store: ReclaimedStore, file: CountedFile): Promise<voi
   const step = Math.ceil(stepBytes / valueBytes);
   for (let from = 0; from < keys.length && !store.isStopped(); from += step) {
     const startedMs = performance.now();
-    const some = keys.slice(from, from + step).map(keyOf);
-    await store.rewrite(some, file.number);
+    const some = keys.slice(from, from + step).map(rowOf);
+    await store.rewrite(some);
     if (!store.isPressing()) {
       await restSince(startedMs);
     }
@@ -253,7 +273,7 @@ async function listMissingKeys(
     for (const [key, stored] of rows) {
       const found = openStored(key, stored);
       if (isPointer(found)) {
-        lists.get(found.file)?.push(nameOf(key));
+        lists.get(found.file)?.push(listed([key, stored]));
       }
     }
   }

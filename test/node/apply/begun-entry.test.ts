@@ -12,7 +12,6 @@ import {
   type Entry,
   fromUtf8,
   newestFeatureLevel,
-  noLease,
   SeededRng,
   system,
   toClusterId,
@@ -27,6 +26,7 @@ import type { OpenedState } from "../../../src/node/index.ts";
 import { takeCheckpoint } from "../../../src/node/apply/replicated-state.ts";
 import { StateMachine } from "../../../src/node/apply/state-machine.ts";
 import { createMemoryEngine } from "../../../src/storage/index.ts";
+import { loading } from "../../../src/node/loading/loading.ts";
 
 const term = toTerm(1);
 
@@ -41,7 +41,7 @@ const write: Operation<string, string> = {
     const end = Math.min(request.length, parts.first + 2);
     const letters = request.slice(parts.first, end);
     const before = transaction.value(utf8("log")) ?? utf8("");
-    transaction.put(utf8("log"), utf8(fromUtf8(before) + letters), noLease);
+    transaction.put(utf8("log"), utf8(fromUtf8(before) + letters));
     if (end < request.length) {
       parts.leave(end);
     }
@@ -92,7 +92,8 @@ test("goes on where it stood when the state was written", async () => {
   await first.engine.write(operations, { sync: true });
 
   const second = await openState(first.engine, options);
-  expect([logOf(second), second.applied.index]).toEqual(["ab", 1]);
+  const log = await loading(first.engine, second.state.stores, () => logOf(second));
+  expect([log, second.applied.index]).toEqual(["ab", 1]);
   // Whoever waits for the answer has not heard of the first part, so nobody is told of the others.
   const outcomes = [2, 2].map((index) => second.state.applier.apply(entryOf(index, "abcdef")));
   expect(outcomes).toMatchObject([

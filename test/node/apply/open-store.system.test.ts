@@ -6,7 +6,7 @@ import { bytesToHex, emptyBytes, noLease, SeededRng, utf8 } from "../../../src/b
 import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
 import { dataRecords, mainRecords, type StoreConfig } from "../../../src/state/mvcc/index.ts";
 import { parseRecordKey } from "../../../src/state/mvcc/recovery/record-keys.ts";
-import { hashCopy } from "../../../src/node/integrity/data-hash.ts";
+import { hashCopy } from "../../../src/node/migration/history-hash.ts";
 import { openStore } from "../../../src/node/apply/open-store.ts";
 import type { Engine, EngineReader } from "../../../src/storage/engine/engine.ts";
 import { checksum, createMemoryEngine, Overlay } from "../../../src/storage/index.ts";

@@ -18,7 +18,7 @@ import { encodeCommand } from "../../../src/state/apply/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
 import { foundingRecords, openState } from "../../../src/node/index.ts";
 import type { OpenedState } from "../../../src/node/index.ts";
-import type { MissingRecords } from "../../../src/state/mvcc/index.ts";
+import type { MissingRecords } from "../../../src/state/paging/index.ts";
 import { takeCheckpoint } from "../../../src/node/apply/replicated-state.ts";
 import { StateMachine } from "../../../src/node/apply/state-machine.ts";
 import type {

@@ -2,9 +2,11 @@
 
 import { expect, test } from "vitest";
 import { dataRecords } from "../../../src/state/mvcc/index.ts";
-import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
 import { Stores } from "../../../src/node/apply/stores.ts";
 import { ColdStore } from "../../state/mvcc/support/cold-store.ts";
+import { release02Level } from "../../../src/base/index.ts";
+import { MigratingStore } from "../../../src/state/apply/index.ts";
+import { RecordStore } from "../../../src/state/records/index.ts";
 
 test.each([
   ["etcd's keys alone", false],
@@ -16,7 +18,11 @@ test.each([
   if (hasData) {
     data.put("b", "2");
   }
-  const stores = new Stores(main.store, data.store as ValueStore, 1024 * 1024);
+  const stores = new Stores(
+    main.store,
+    new MigratingStore(new RecordStore(), data.store, { value: release02Level }),
+    1024 * 1024,
+  );
   expect(stores.isWrittenBack).toBe(false);
   stores.writeBack();
   stores.checkpoint();

@@ -5,17 +5,18 @@ import { expect, test } from "vitest";
 import {
   fromUtf8,
   noLease,
+  release02Level,
+  release03Level,
   SeededRng,
   toLogIndex,
-  toTerm,
   totalLength,
+  toTerm,
   utf8,
 } from "../../../src/base/index.ts";
 import { authKey } from "../../../src/state/auth/index.ts";
 import { AuthRecord } from "../../../src/wire/index.ts";
 import { countingReads, EtcdSnapshot } from "../../../src/storage/etcd-snapshot/index.ts";
 import { leaseRange } from "../../../src/state/lease/index.ts";
-import { dataRecords } from "../../../src/state/mvcc/index.ts";
 import { makeBackup } from "../../../src/node/backup/backup.ts";
 import { openStore } from "../../../src/node/apply/open-store.ts";
 import { realClock } from "../../../src/node/index.ts";
@@ -23,6 +24,9 @@ import { createMemoryEngine } from "../../../src/storage/engine/memory-engine.ts
 import type { Engine, EngineView } from "../../../src/storage/engine/engine.ts";
 import { MemoryFile } from "../../storage/etcd-snapshot/memory-file.ts";
 import { chosenSeed } from "../../support/seed.ts";
+import { openData } from "../../../src/node/apply/open-data.ts";
+import { Stores } from "../../../src/node/apply/stores.ts";
+import { RecordStore } from "../../../src/state/records/index.ts";
 
 const conf = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 const meta = { index: toLogIndex(1), term: toTerm(1), conf };
@@ -82,46 +86,49 @@ test("is given up while it is made", async () => {
   expect(closed).toEqual(["view", "file"]);
 });
 
-test("reads some megabytes at a time, however large the values are", async () => {
-  const engine = createMemoryEngine();
-  const value = new Uint8Array(1_000_000);
-  for (const options of [{}, { records: dataRecords }]) {
-    const store = await openStore(engine, options);
+test.each([release02Level, release03Level])(
+  "reads some megabytes at a time, however large the values are, at level %i",
+  async (level) => {
+    const engine = createMemoryEngine();
+    const value = new Uint8Array(1_000_000);
+    const [store, data] = [await openStore(engine), await openData(engine, { value: level }, {})];
     for (let key = 0; key < 30; key++) {
       store.transact((transaction) => transaction.put(utf8(`key ${key}`), value, noLease));
+      data.transact((transaction) => transaction.put(utf8(`key ${key}`), value));
     }
-    store.writeBack();
+    const stores = new Stores(store, data, 0);
+    stores.writeBack();
     do {
-      await engine.write(store.checkpoint().operations, { sync: false });
-      store.checkpointDone();
-    } while (!store.isWrittenBack);
-  }
-  let mostBytes = 0;
-  let writtenBytes = 0;
-  const view: EngineView = {
-    getMany: async (keys) => {
-      const found = await engine.getMany(keys);
-      mostBytes = Math.max(mostBytes, totalLength(found.filter((each) => each !== undefined)));
-      return found;
-    },
-    scan: (range) => engine.scan(range),
-    close: () => Promise.resolve(),
-  };
-  const file = {
-    sizeBytes: 0,
-    write: async (_: number, bytes: Uint8Array) => void (writtenBytes += bytes.length),
-    read: () => Promise.resolve(new Uint8Array(0)),
-    close: () => Promise.resolve(),
-  };
-  const source = {
-    view: () => Promise.resolve({ meta, view }),
-    createFile: () => Promise.resolve(file),
-    clock: realClock,
-  };
-  await makeBackup(source, "3.6.0", new AbortController().signal);
-  expect(writtenBytes).toBeGreaterThan(60 * value.length);
-  expect(mostBytes).toBeLessThan(5 * value.length);
-});
+      await engine.write(stores.checkpoint(), { sync: false });
+      stores.checkpointDone();
+    } while (!stores.isWrittenBack);
+    let mostBytes = 0;
+    let writtenBytes = 0;
+    const view: EngineView = {
+      getMany: async (keys) => {
+        const found = await engine.getMany(keys);
+        mostBytes = Math.max(mostBytes, totalLength(found.filter((each) => each !== undefined)));
+        return found;
+      },
+      scan: (range) => engine.scan(range),
+      close: () => Promise.resolve(),
+    };
+    const file = {
+      sizeBytes: 0,
+      write: async (_: number, bytes: Uint8Array) => void (writtenBytes += bytes.length),
+      read: () => Promise.resolve(new Uint8Array(0)),
+      close: () => Promise.resolve(),
+    };
+    const source = {
+      view: () => Promise.resolve({ meta, view }),
+      createFile: () => Promise.resolve(file),
+      clock: realClock,
+    };
+    await makeBackup(source, "3.6.0", new AbortController().signal);
+    expect(writtenBytes).toBeGreaterThan(60 * value.length);
+    expect(mostBytes).toBeLessThan(5 * value.length);
+  },
+);
 
 /** Some are overwritten or deleted, and a few are large. Returns the engine and what it holds. */
 async function scatteredValues(): Promise<{ engine: Engine; model: Map<string, string> }> {
@@ -129,7 +136,7 @@ async function scatteredValues(): Promise<{ engine: Engine; model: Map<string, s
   console.log(`seed ${seed}`);
   const rng = new SeededRng(seed);
   const engine = createMemoryEngine();
-  const store = await openStore(engine, { records: dataRecords });
+  const store = new RecordStore();
   const model = new Map<string, string>();
   for (let revision = 0; revision < 600; revision++) {
     store.transact((transaction) => {
@@ -137,20 +144,16 @@ async function scatteredValues(): Promise<{ engine: Engine; model: Map<string, s
         const key = `key ${rng.below(60_000)}`;
         if (rng.below(10) === 0) {
           model.delete(key);
-          transaction.delete(utf8(key), false);
+          transaction.delete(utf8(key));
         } else {
           const value = `${revision}.${sub}`.padEnd(rng.below(10_000) === 0 ? 300_000 : 700);
           model.set(key, value);
-          transaction.put(utf8(key), utf8(value), noLease);
+          transaction.put(utf8(key), utf8(value));
         }
       }
     });
   }
-  store.writeBack();
-  do {
-    await engine.write(store.checkpoint().operations, { sync: false });
-    store.checkpointDone();
-  } while (!store.isWrittenBack);
+  await engine.write(store.checkpoint().operations, { sync: false });
   return { engine, model };
 }
 

@@ -44,6 +44,7 @@ class Member {
       done: () => {},
       paused: () => this.pause?.promise,
       pendingBytes: () => (this.applied - this.#taken) * 2 * 1024 * 1024,
+      isGathering: () => false,
       applied: () => this.applied as LogIndex,
       logBytes: () => 0,
       keepFrom: (index: LogIndex) => index,

@@ -7,7 +7,7 @@ import { nobody } from "../../../src/base/index.ts";
 import { RedisCluster } from "../../protocols/redis/support/redis-cluster.ts";
 
 it("does not wait for the data of Redis clients, which may never be done", async () => {
-  const redis = await RedisCluster.start(1);
+  const redis = await RedisCluster.start(1, { olderMembers: 1 });
   const { cluster } = redis;
   const { leader } = cluster;
   for (let count = 0; count < 20; count++) {

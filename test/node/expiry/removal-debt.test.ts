@@ -8,7 +8,7 @@ import { debtRecordsMax, RemovalDebt } from "../../../src/node/expiry/removal-de
 class Member {
   isPaused = false;
   endTimer = (): void => undefined;
-  readonly #store = { keyCount: 1_000_000, liveBytes: 0 };
+  readonly #store = { recordCount: 1_000_000, liveBytes: 0 };
   readonly #debt = new RemovalDebt(
     { pauseWrites: () => (this.isPaused = true), onPaused: () => (this.isPaused = false) },
     {
@@ -30,7 +30,7 @@ class Member {
   }
 
   #apply(records: number, result: Partial<DataStoreResult>): this {
-    this.#store.keyCount += records;
+    this.#store.recordCount += records;
     this.#debt.applied(result as DataStoreResult, this.#store);
     return this;
   }

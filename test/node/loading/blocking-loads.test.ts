@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { fromUtf8, noLease, utf8 } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import { BlockingLoads } from "../../../src/node/loading/blocking-loads.ts";
 import { WorkingSet, WorkingSets } from "../../../src/node/loading/working-sets.ts";
 import { ColdStore } from "../../state/mvcc/support/cold-store.ts";
@@ -120,4 +120,16 @@ it("takes back a transaction that runs out of time", () => {
   expect(() => loads.run(stuck(), write)).toThrow(MissingRecords);
   const rows = cold.attempt(() => store.rows(...range, keys.length, false));
   expect(rows.map(({ value }) => fromUtf8(value))).toEqual(keys.map(() => "value"));
+});
+
+it("gives the data store its records at once, until the disk has proved slow", () => {
+  const disk = new SlowDisk();
+  const missing = { keys: [utf8("any")], isRepeated: false };
+  const givenCount = (): number =>
+    Array.from({ length: 50 }, () => disk.loads.whileQuick(missing)).filter(Boolean).length;
+  expect(givenCount()).toBe(11);
+  disk.nowMs += 100;
+  expect(givenCount()).toBe(0);
+  disk.nowMs += 200;
+  expect(givenCount()).toBe(11);
 });

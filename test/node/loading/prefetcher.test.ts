@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { type Entry, utf8 } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import { Prefetcher } from "../../../src/node/loading/prefetcher.ts";
 
 const queue = Array.from({ length: 2_000 }, (_, index) => ({ index, kind: "command" }) as Entry);

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { fromUtf8, utf8 } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import { RecordLoader } from "../../../src/node/loading/record-loader.ts";
 import type { EngineReader } from "../../../src/storage/engine/engine.ts";
 

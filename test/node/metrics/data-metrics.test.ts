@@ -3,13 +3,14 @@ import { PrometheusRegistry } from "../../../src/server/metrics/prometheus-regis
 import { keyspaceBytesOf } from "../../../src/node/expiry/data-sizes.ts";
 import { registerDataMetrics } from "../../../src/node/metrics/data-metrics.ts";
 import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
+import { emptyDataStore } from "../../state/records/cold-records.ts";
 
 // Alerts, the dashboard and `doctor` compare the two.
 it("tells the size that counts for the quota, without what was overwritten or deleted", async () => {
   const world = new CommandWorld();
   const registry = new PrometheusRegistry();
   registerDataMetrics(registry, {
-    store: () => world.store,
+    store: () => emptyDataStore(world.store),
     limits: { bytesMax: 1_000_000, evictionPolicy: "noeviction" },
     sizeBytes: () => keyspaceBytesOf(world.store),
     read: (read) => read(world.store),

@@ -1,12 +1,13 @@
 // Chunked reads: their scheduling, and the release of each pinned revision.
 
 import { expect, it } from "vitest";
-import { fromUtf8, noLease, type Revision, utf8 } from "../../../src/base/index.ts";
-import type { ReadSteps } from "../../../src/state/mvcc/contract.ts";
+import { fromUtf8, utf8 } from "../../../src/base/index.ts";
+import type { ReadSteps } from "../../../src/state/records/contract.ts";
 import type { OpenRead } from "../../../src/node/handle.ts";
 import type { ReplicatedState } from "../../../src/node/apply/replicated-state.ts";
 import { ChunkedReads } from "../../../src/node/reads/chunked-reads.ts";
-import { emptyDataStore } from "../../state/mvcc/data-store.ts";
+import { emptyDataStore } from "../../state/records/cold-records.ts";
+import { retiredRange } from "../../../src/state/records/index.ts";
 
 const key = utf8("key");
 
@@ -19,7 +20,7 @@ class Member {
   readonly #reads = new ChunkedReads(this, { soon: setImmediate }, (work) => work());
 
   put(value: string): void {
-    this.data.transact((txn) => txn.put(key, utf8(value), noLease));
+    this.data.transact((txn) => txn.put(key, utf8(value)));
   }
 
   read<T>(elementCount: number, steps: () => ReadSteps<T>): Promise<T> {
@@ -33,11 +34,11 @@ class Member {
     return this.#reads.open({ store: this.data, pinned: this.data.pin(), steps });
   }
 
-  /** Whether compaction has something to do once all is compacted. */
+  /** Whether a write leaves nothing behind for a reader. */
   get isReleased(): boolean {
     this.put("last");
-    this.data.compact(this.data.revision as Revision);
-    return this.data.compactionPending;
+    const { operations } = this.data.records.checkpoint();
+    return !operations.some((each) => each.kind === "put" && each.key[1] === retiredRange.from[1]);
   }
 }
 

@@ -23,7 +23,7 @@ function run({ store, nowMs }: CommandWorld, fields: Partial<MemcachedCommand>):
     const count = value.mock.calls.filter(([record]) => isHead(record)).length;
     value.mockRestore();
     return [result instanceof Item ? "item" : result, count];
-  }).value;
+  });
 }
 
 const rows: readonly [string, Partial<MemcachedCommand>, string, number, string][] = [

@@ -38,7 +38,7 @@ async function recordsOf(redis: RedisCluster, member: SimMember): Promise<string
         .map(
           ({ key, value }) =>
             `${Buffer.from(key).toString("hex")} ${Buffer.from(value).toString("hex")} ` +
-            `${data.meta(key)?.modRevision}`,
+            `${data.revisionOf(key)}`,
         ),
     ),
   );

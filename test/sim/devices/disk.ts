@@ -36,6 +36,8 @@ export interface DiskBeginning {
 }
 
 export class VirtualDisk {
+  /** What it tells a member; writes do not lower it. */
+  freeBytes: number | undefined;
   readonly #names = new Names();
   readonly #beginning: DiskBeginning;
   #wal: WalFiles;
@@ -266,6 +268,10 @@ class OpenVirtualDisk implements NodeDisk {
     this.incarnations = incarnations;
     this.#engine = engine;
     this.#device = device;
+  }
+
+  freeBytes(): Promise<number | undefined> {
+    return Promise.resolve(this.#disk.freeBytes);
   }
 
   get engine(): Engine {

@@ -235,10 +235,10 @@ export class VirtualEngine implements Engine {
     return this.#reader.getMany(keys);
   }
 
-  /** No time passes here, so it refuses ever more rarely, as if the time for that were over. */
+  /** No time passes here, so it refuses in spells, as if the disk were slow or the time over. */
   getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
     this.#checkOpen();
-    const isRefused = Number.isInteger(Math.log2(++this.#blockingReads));
+    const isRefused = this.#blockingReads++ % 64 < 24;
     return isRefused ? undefined : this.#reader.getManySync(keys);
   }
 

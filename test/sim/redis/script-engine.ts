@@ -1,7 +1,7 @@
 // The engine for scripts in one process, as a real member has its own: what it has compiled is gone
 // with it, and may differ from what others have.
 
-import { MissingRecords } from "../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type { Reply } from "../../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../../src/protocols/redis/scripting/engine.ts";
 import type { Marks } from "../marks.ts";

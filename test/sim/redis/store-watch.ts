@@ -2,14 +2,14 @@
 // hold no garbage once idle.
 
 import { crc32 } from "node:zlib";
-import { readSettings } from "../../../src/state/apply/index.ts";
+import { type MigratingStore, readSettings } from "../../../src/state/apply/index.ts";
 import { QuorateError, readU64, system } from "../../../src/base/index.ts";
-import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
 import { hasLeftovers, nextExpiryMs, Work } from "../../../src/state/keyspace/index.ts";
 import { KeyEntry } from "../../../src/state/keyspace/key-entry.ts";
 import type { SimMember } from "../member.ts";
 import { demand, Violation } from "../violation.ts";
 import type { World } from "../world.ts";
+import { isDataRecord } from "../../../src/state/mvcc/index.ts";
 
 /** Of what is read at once: the store of a run has some hundred records. */
 const recordsMax = 100_000;
@@ -28,6 +28,8 @@ interface Sight {
   readonly hash: number;
   /** Undefined when the member goes by the memory limit that its store has. */
   readonly wrongLimit: string | undefined;
+  /** Whether it is the store of release 0.2. */
+  readonly isOld: boolean;
 }
 
 export class StoreWatch {
@@ -36,6 +38,7 @@ export class StoreWatch {
   readonly #hashes = new Map<string, number>();
   /** At the last look. A member reads its limit after a snapshot, so one look may be early. */
   readonly #wrongLimits = new Map<SimMember, string | undefined>();
+  readonly #unmigrated = new Set<SimMember>();
 
   constructor(world: World) {
     this.#world = world;
@@ -55,13 +58,19 @@ export class StoreWatch {
   }
 
   #compare(member: SimMember): void {
-    const look = (store: ValueStore): Sight => ({
+    const look = (store: MigratingStore): Sight => ({
       index: member.status()?.applied ?? 0,
       revision: store.revision,
       hash: hashOf(store),
       wrongLimit: wrongLimitOf(member, store),
+      isOld: store.history !== undefined,
     });
-    this.#read(member, look, ({ index, revision, hash, wrongLimit }) => {
+    this.#read(member, look, ({ index, revision, hash, wrongLimit, isOld }) => {
+      if (isOld && revision > 1) {
+        this.#unmigrated.add(member);
+      } else if (!isOld && this.#unmigrated.delete(member)) {
+        this.#world.marks.hit("data migrated");
+      }
       demand(
         wrongLimit === undefined || wrongLimit !== this.#wrongLimits.get(member),
         () => `${member.name} keeps ${wrongLimit}`,
@@ -84,7 +93,7 @@ export class StoreWatch {
    */
   #read<T>(
     member: SimMember,
-    look: (store: ValueStore, nowMs: number) => T,
+    look: (store: MigratingStore, nowMs: number) => T,
     judge: (seen: T) => void,
   ): void {
     const { node, process } = member;
@@ -93,7 +102,9 @@ export class StoreWatch {
     }
     const read = async (): Promise<void> => {
       judge(
-        await node.dataReads.read(system, [], false, (data, ms) => look(data as ValueStore, ms)),
+        await node.dataReads.read(system, [], false, (data, ms) =>
+          look(data as MigratingStore, ms),
+        ),
       );
     };
     process.run(() => {
@@ -114,7 +125,9 @@ export class StoreWatch {
     do {
       for (const member of members.filter(({ isRemoved }) => !isRemoved)) {
         untidy.set(member, "cannot be read");
-        this.#read(member, untidyIn, (what) => {
+        const look = (store: MigratingStore, nowMs: number): string | undefined =>
+          untidyIn(store, nowMs) ?? oldRecordsOf(member, store);
+        this.#read(member, look, (what) => {
           if (what === undefined) {
             untidy.delete(member);
           } else {
@@ -132,7 +145,7 @@ export class StoreWatch {
   }
 }
 
-function wrongLimitOf({ node }: SimMember, store: ValueStore): string | undefined {
+function wrongLimitOf({ node }: SimMember, store: MigratingStore): string | undefined {
   const { maxBytes } = readSettings(store);
   const known = node?.dataQuota.limits.bytesMax ?? maxBytes;
   return maxBytes === 0 || known === maxBytes
@@ -140,7 +153,14 @@ function wrongLimitOf({ node }: SimMember, store: ValueStore): string | undefine
     : `a limit of ${known} bytes where its store has ${maxBytes}`;
 }
 
-function hashOf(store: ValueStore): number {
+function oldRecordsOf({ disk }: SimMember, store: MigratingStore): string | undefined {
+  const isOld = ({ key }: { readonly key: Uint8Array }): boolean => isDataRecord(key);
+  return store.history === undefined && disk.stateRows.values().some(isOld)
+    ? "keeps records of release 0.2"
+    : undefined;
+}
+
+function hashOf(store: MigratingStore): number {
   let hash = 0;
   for (const { key, value } of store.rows(...everything, recordsMax, false)) {
     hash = crc32(value, crc32(key, hash));
@@ -149,8 +169,11 @@ function hashOf(store: ValueStore): number {
 }
 
 /** What is there that is of no use; undefined for nothing. */
-function untidyIn(store: ValueStore, nowMs: number): string | undefined {
-  const { revision, compactedRevision } = store;
+function untidyIn(store: MigratingStore, nowMs: number): string | undefined {
+  const { revision, compactedRevision } = store.history ?? { revision: 1, compactedRevision: 1 };
+  if (store.isCopying) {
+    return "is not migrated";
+  }
   if (hasLeftovers(store)) {
     return "keeps what deleted keys have left behind";
   }
@@ -170,7 +193,7 @@ function untidyIn(store: ValueStore, nowMs: number): string | undefined {
 }
 
 /** Of the elements that belong to the key whose record is `head`; 0 for a key without any. */
-function idOf(store: ValueStore, head: Uint8Array): number {
+function idOf(store: MigratingStore, head: Uint8Array): number {
   const refuse = (): never => {
     throw new Violation("a look at the data writes nothing");
   };

@@ -11,14 +11,14 @@ import {
   toTerm,
   utf8,
 } from "../../../src/base/index.ts";
-import { encodeCommand } from "../../../src/state/apply/index.ts";
 import {
   Alarms,
   alarmsKey,
   Applier,
+  encodeCommand,
   FeatureLevel,
-  RevisionBumps,
   readTxn,
+  RevisionBumps,
 } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import { Lessor } from "../../../src/state/lease/index.ts";
@@ -33,7 +33,7 @@ import {
 } from "../../../src/wire/index.ts";
 import { plain } from "./commands.ts";
 import { ModelStore } from "./model-store.ts";
-import { emptyDataStore } from "../mvcc/data-store.ts";
+import { emptyDataStore } from "../records/cold-records.ts";
 
 const envelope = { origin: 0xffff_ffff_ffff_fff0n, sequence: 77, user: "", authRevision: 0 };
 

@@ -5,17 +5,23 @@ import { expect, test } from "vitest";
 
 import { bytesToHex, SeededRng, toClusterId, toLogIndex, toTerm } from "../../../src/base/index.ts";
 import type { LeaseId } from "../../../src/base/index.ts";
-import { encodeCommand } from "../../../src/state/apply/index.ts";
-import { Alarms, Applier, FeatureLevel, RevisionBumps } from "../../../src/state/apply/index.ts";
+import {
+  Alarms,
+  Applier,
+  encodeCommand,
+  FeatureLevel,
+  RevisionBumps,
+} from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import type { ApplyOutcome } from "../../../src/state/apply/index.ts";
 import { Lessor } from "../../../src/state/lease/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
-import { MissingRecords, Recovery, storeConfigDefault } from "../../../src/state/mvcc/index.ts";
+import { Recovery, storeConfigDefault } from "../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type { Store } from "../../../src/state/mvcc/contract.ts";
 import { CommandSource, plain } from "./commands.ts";
 import { ModelStore } from "./model-store.ts";
-import { emptyDataStore } from "../mvcc/data-store.ts";
+import { emptyDataStore } from "../records/cold-records.ts";
 
 class World {
   readonly store: Store;

@@ -24,7 +24,6 @@ import {
   CorruptionError,
   fromUtf8,
   newestFeatureLevel,
-  noLease,
   system,
   toClusterId,
   toLogIndex,
@@ -33,12 +32,11 @@ import {
 } from "../../../src/base/index.ts";
 import { Lessor } from "../../../src/state/lease/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
-import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
-import { MissingRecords } from "../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import { type Database, KeySpace, TooMuchWork } from "../../../src/state/keyspace/index.ts";
 import { KeyEntry } from "../../../src/state/keyspace/key-entry.ts";
 import { DataMaintenance } from "../../../src/wire/index.ts";
-import { emptyDataStore } from "../mvcc/data-store.ts";
+import { emptyDataStore } from "../records/cold-records.ts";
 import { ModelStore } from "./model-store.ts";
 
 /** What an operation does when it comes to a word, or to its end. */
@@ -66,7 +64,7 @@ class World {
           if (failure !== undefined) {
             return String(failure);
           }
-          transaction.put(utf8(word), utf8("1"), noLease);
+          transaction.put(utf8(word), utf8("1"));
           this.#deeds[word]?.(transaction);
           return word;
         });
@@ -150,7 +148,7 @@ it("leaves out the part of the housekeeping that throws", () => {
       const value = run(keySpace.database(0));
       keySpace.flush();
       return value;
-    }).value;
+    });
   const key = utf8("k");
   change((database) => {
     database.setString(key, utf8("1"), 1_000);
@@ -235,7 +233,7 @@ it("counts the records that a part reads and writes", () => {
     }
   };
   expect(repeated((guard) => guard.value(key))).toBe(readRecordsMax);
-  expect(repeated((guard) => guard.delete(key, false))).toBe(readRecordsMax / 2);
+  expect(repeated((guard) => guard.delete(key))).toBe(readRecordsMax / 2);
   expect(repeated((guard) => guard.keys(key, key, 999, false))).toBe(readRecordsMax / 1000);
   const everything = new GuardedTransaction(inner as unknown as DataTransaction);
   expect(() => everything.keys(key, key, Number.MAX_SAFE_INTEGER, false)).toThrow(TooMuchWork);
@@ -245,7 +243,7 @@ it("stops also when an operation has caught what the store has thrown", () => {
   const missing = new MissingRecords([utf8("k")]);
   const transaction = { value: throwing(missing) };
   const store = {
-    transact: (body: (transaction: unknown) => unknown) => ({ value: body(transaction) }),
+    transact: (body: (transaction: unknown) => unknown) => body(transaction),
   };
   const careless = (reader: DataTransaction): string => {
     try {
@@ -255,7 +253,7 @@ it("stops also when an operation has caught what the store has thrown", () => {
     }
   };
   const execute = (): unknown =>
-    transactInParts(store as unknown as ValueStore, careless, () => "failed", {
+    transactInParts(store as never, careless, () => "failed", {
       fault: () => undefined,
     });
   expect(execute).toThrow(missing);

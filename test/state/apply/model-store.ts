@@ -11,16 +11,14 @@ import {
   finish,
 } from "../../../src/base/index.ts";
 import type { LeaseId, Revision, Steps } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/contract.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type {
-  Checkpoint,
   Commit,
   Deletion,
   HashWalk,
   HistoryExport,
   KeyMeta,
   KeyRange,
-  PendingLoad,
   RangeQuery,
   RangeResult,
   Store,
@@ -29,6 +27,7 @@ import type {
   Transacted,
   WriteTransaction,
 } from "../../../src/state/mvcc/contract.ts";
+import type { Checkpoint, PendingLoad } from "../../../src/state/paging/contract.ts";
 import { Event, EventType, KeyValue, lengthPrefix } from "../../../src/wire/index.ts";
 import { everyListed } from "../mvcc/support/every-listed.ts";
 

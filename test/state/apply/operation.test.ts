@@ -17,7 +17,6 @@ import {
   fromUtf8,
   LaterVersionError,
   newestFeatureLevel,
-  noLease,
   system,
   toClusterId,
   toLogIndex,
@@ -35,7 +34,7 @@ import {
   PermissionType,
 } from "../../../src/wire/index.ts";
 import { ModelStore } from "./model-store.ts";
-import { emptyDataStore } from "../mvcc/data-store.ts";
+import { emptyDataStore } from "../records/cold-records.ts";
 
 const key = utf8("counter");
 
@@ -57,7 +56,7 @@ const add: Operation<number, number> = {
   execute(transaction, delta) {
     const sum = Number(fromUtf8(transaction.value(key) ?? emptyBytes)) + delta;
     if (delta > 0) {
-      transaction.put(key, utf8(String(sum)), noLease);
+      transaction.put(key, utf8(String(sum)));
     }
     return sum;
   },

@@ -1,31 +1,33 @@
 import { expect, it } from "vitest";
 import { readTogether } from "../../../src/state/apply/index.ts";
-import { noLease, successor, utf8 } from "../../../src/base/index.ts";
-import type { ValueRow, ValueStore } from "../../../src/state/mvcc/contract.ts";
-import { ColdStore } from "../mvcc/support/cold-store.ts";
+import { successor, utf8 } from "../../../src/base/index.ts";
+import type { ValueRow } from "../../../src/state/records/contract.ts";
+import { ColdRecords } from "../records/cold-records.ts";
 
 it("loads together what a read looks up one by one", () => {
-  const cold = new ColdStore({ blockSizeBytesTarget: 300, pageSizeBytesMax: 400 });
+  const cold = new ColdRecords({ pageBytesMax: 400 });
   const keys = Array.from({ length: 300 }, (_, at) => `key/${at}`);
-  keys.forEach((key) => cold.put(key, `value of ${key}`));
+  cold.store.transact((transaction) =>
+    keys.forEach((key) => transaction.put(utf8(key), utf8(`value of ${key}`))),
+  );
   cold.checkpoint();
   cold.reopen();
   const values: (Uint8Array | undefined)[] = [];
-  const { rounds, block } = cold.loadsOf(() => {
+  const { rounds, blocks } = cold.loadsOf(() => {
     values.length = 0;
-    readTogether(cold.store as ValueStore, (data) => {
+    readTogether(cold.store, (data) => {
       // Some depend on others: a trial sees nothing of what is missing.
       keys.forEach((key) => values.push(data.value(utf8(key))));
       values.push(data.value(data.keyAt(utf8("key/"), utf8("key0"), 150) as Uint8Array));
     });
   });
   expect(values.slice(0, 300)).toEqual(keys.map((key) => utf8(`value of ${key}`)));
-  expect(block).toBeGreaterThan(20);
+  expect(blocks).toBeGreaterThan(20);
   expect(rounds).toBeLessThan(8);
 
   cold.reopen();
   const waits = cold.loadsOf(() => {
-    readTogether(cold.store as ValueStore, (data) => {
+    readTogether(cold.store, (data) => {
       for (let value: unknown; value === undefined;) {
         value = data.value(utf8("key/7"));
       }
@@ -35,11 +37,11 @@ it("loads together what a read looks up one by one", () => {
 });
 
 it("loads ahead for a walk through a long range, which begins anew in each round", () => {
-  const cold = new ColdStore({ blockSizeBytesTarget: 300, pageSizeBytesMax: 400 });
+  const cold = new ColdRecords({ pageBytesMax: 400 });
   const keysCount = 5_000;
   cold.store.transact((transaction) => {
     for (let at = 0; at < keysCount; at++) {
-      transaction.put(utf8(`key/${at + keysCount}`), utf8("value"), noLease);
+      transaction.put(utf8(`key/${at + keysCount}`), utf8("value"));
     }
   });
   cold.checkpoint();
@@ -49,7 +51,7 @@ it("loads ahead for a walk through a long range, which begins anew in each round
     let found = 0;
     cold.loadsOf(() => {
       found = 0;
-      readTogether(cold.store as ValueStore, (data) => {
+      readTogether(cold.store, (data) => {
         let [start, end] = [utf8("key/"), utf8("key0")];
         for (let rows = data.rows(start, end, 50, isReverse); rows.length > 0;) {
           listed += rows.length;
@@ -66,22 +68,22 @@ it("loads ahead for a walk through a long range, which begins anew in each round
 });
 
 it("repeats no long read that names what it misses by itself", () => {
-  const cold = new ColdStore({ blockSizeBytesTarget: 300, pageSizeBytesMax: 400 });
+  const cold = new ColdRecords({ pageBytesMax: 400 });
   cold.store.transact((transaction) => {
     for (let at = 0; at < 5_000; at++) {
-      transaction.put(utf8(`key/${at}`), utf8("value"), noLease);
+      transaction.put(utf8(`key/${at}`), utf8("value"));
     }
   });
   cold.checkpoint();
   cold.reopen();
   let reads = 0;
   const { rounds } = cold.loadsOf(() => {
-    readTogether(cold.store as ValueStore, (data) => {
+    readTogether(cold.store, (data) => {
       reads++;
       expect(data.rows(utf8("key/"), utf8("key0"), 10_000, false).length % 5_000).toBe(0);
     });
   });
   expect(rounds).toBeGreaterThan(2);
-  // The first rounds name the few records of the directory.
-  expect(reads).toBeLessThanOrEqual(rounds + 3);
+  // Only the last round names many records; those before it name the branches.
+  expect(reads).toBe(2 * rounds);
 });

@@ -25,19 +25,19 @@ import {
   toTerm,
   utf8,
 } from "../../../src/base/index.ts";
-import { encodeCommand } from "../../../src/state/apply/index.ts";
 import {
   Alarms,
   Applier,
+  encodeCommand,
   FeatureLevel,
-  RevisionBumps,
   readTxn,
+  RevisionBumps,
 } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import type { CommandKind, CommandResult, TxnOpResult } from "../../../src/state/apply/index.ts";
 import { Lessor } from "../../../src/state/lease/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/contract.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type { StoredKeyValue } from "../../../src/state/mvcc/contract.ts";
 import {
   AlarmRequest,
@@ -59,7 +59,7 @@ import {
 } from "../../../src/wire/index.ts";
 import type { Compare, RequestOp } from "../../../src/wire/index.ts";
 import { ModelStore } from "./model-store.ts";
-import { emptyDataStore } from "../mvcc/data-store.ts";
+import { emptyDataStore } from "../records/cold-records.ts";
 
 export function runScript(text: string): string {
   const run = new ScriptRun();

@@ -24,14 +24,14 @@ import {
   utf8,
 } from "../../../src/base/index.ts";
 import type { Caller } from "../../../src/base/index.ts";
-import { encodeCommand } from "../../../src/state/apply/index.ts";
 import {
   Alarms,
   Applier,
   CallerPermissions,
+  encodeCommand,
   FeatureLevel,
-  RevisionBumps,
   readTxn,
+  RevisionBumps,
 } from "../../../src/state/apply/index.ts";
 import type { CommandKind, CommandResult } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
@@ -63,7 +63,7 @@ import {
   UserCreation,
 } from "../../../src/wire/index.ts";
 import { ModelStore } from "../apply/model-store.ts";
-import { emptyDataStore } from "../mvcc/data-store.ts";
+import { emptyDataStore } from "../records/cold-records.ts";
 
 const permissionTypes: Readonly<Record<string, number>> = {
   r: PermissionType.READ,

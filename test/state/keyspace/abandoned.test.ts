@@ -27,9 +27,7 @@ function filled(): TypeWorld {
 
 /** How many records a change writes. */
 function written(world: TypeWorld, run: (database: Database) => void): number {
-  world.change(run);
-  const { revision } = world.store;
-  return world.store.events(revision, revision, Infinity)[0]?.events.length ?? 0;
+  return world.writtenBy(run).length;
 }
 
 it("trims many entries of a stream at the cost of some", () => {

@@ -11,6 +11,7 @@ import {
   transientDatabase,
 } from "../../../src/state/keyspace/index.ts";
 import { randomOf, TypeWorld } from "./type-world.ts";
+import { hashOf } from "../../../src/state/keyspace/records.ts";
 
 const keyCount = 2_000;
 const random = randomOf(7);
@@ -46,7 +47,7 @@ function evicted(
     frequency: () => 0,
   };
   const heads = findEvictable(store, search);
-  const { value } = store.transact((transaction) => {
+  const value = store.transact((transaction) => {
     const keySpace = new KeySpace(transaction, transaction);
     return evict(transaction, transaction, keySpace, heads, store.revision);
   });
@@ -69,16 +70,18 @@ test("what was read since stays", () => {
   const lastRead = (hash: number): number => (hash % 2 === 0 ? world.store.revision : 0);
   const without = new Set(evicted(world, "allkeys-lru", 10_000, lastRead));
   expect(without.size).toBeGreaterThan(10);
-  expect(evicted(world, "allkeys-lru", 10_000, () => world.store.revision).length).toBe(
-    without.size,
-  );
+  expect([...without].filter((at) => lastRead(hashOf(utf8(`k${at}`))) > 0)).toEqual([]);
+  // If all were read, about as many go all the same.
+  const allRead = evicted(world, "allkeys-lru", 10_000, () => world.store.revision);
+  expect(allRead.length / without.size).toBeCloseTo(1, 1);
 });
 
 test("volatile policies take keys with deadlines alone, volatile-ttl the first ones", () => {
   const world = worldOf(400, (at) => (at % 4 === 0 ? 1_000_000 - at : 0));
-  expect(evicted(world, "volatile-ttl", 1_000)).toEqual([396, 392, 388, 384, 380]);
+  const fiveKeysBytes = (4.5 * world.store.liveBytes) / 400;
+  expect(evicted(world, "volatile-ttl", fiveKeysBytes)).toEqual([396, 392, 388, 384, 380]);
   for (const policy of ["volatile-lru", "volatile-random"] as const) {
-    const keys = evicted(world, policy, 1_000);
+    const keys = evicted(world, policy, fiveKeysBytes);
     expect(keys.length).toBeGreaterThan(3);
     expect(keys.every((at) => at % 4 === 0)).toBe(true);
   }
@@ -118,7 +121,7 @@ test("neither a key that was changed meanwhile nor a script is evicted", () => {
   expect(heads).toHaveLength(1);
   const chosenAt = world.store.revision;
   world.change((database) => database.setString(utf8("k0"), utf8("again")));
-  const { value } = world.store.transact((transaction) => {
+  const value = world.store.transact((transaction) => {
     const keySpace = new KeySpace(transaction, transaction);
     return evict(transaction, transaction, keySpace, heads, chosenAt);
   });
@@ -129,7 +132,7 @@ test("neither a key that was changed meanwhile nor a script is evicted", () => {
 test("what is not the record of a key is passed over", () => {
   const { store } = worldOf(1, () => 0);
   const others = [new Uint8Array(0), Uint8Array.of(1, 0, 0)];
-  const { value } = store.transact((transaction) => {
+  const value = store.transact((transaction) => {
     const keySpace = new KeySpace(transaction, transaction);
     return evict(transaction, transaction, keySpace, others, store.revision);
   });

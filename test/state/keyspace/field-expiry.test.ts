@@ -18,7 +18,7 @@ function sweepAt({ store }: TypeWorld, clockMs: number, limit = 1000): string[] 
     return removeExpired(transaction, transaction, keySpace, limit, { bytesLeft: 1e9 }).map(
       ({ key, part }) => `${fromUtf8(key)}: ${part}`,
     );
-  }).value;
+  });
 }
 
 function set(world: TypeWorld, key: string, fields: Readonly<Record<string, number>>): void {

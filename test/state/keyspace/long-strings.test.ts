@@ -107,10 +107,7 @@ it("writes what changes of a long string, however long it is", () => {
   const world = new TypeWorld();
   const name = utf8("bits");
   const changedBytes = (run: (database: Database) => void): number => {
-    world.change(run);
-    const { revision } = world.store;
-    const events = world.store.events(revision, revision, Infinity)[0]?.events ?? [];
-    return events.reduce((sum, { message }) => sum + message.length, 0);
+    return world.writtenBy(run).reduce((sum, bytes) => sum + bytes, 0);
   };
   const megabytes = 8_000_000;
   world.change((database) => database.setString(name, new Uint8Array(megabytes).fill(1)));

@@ -88,7 +88,7 @@ it.each(["allkeys-lru", "volatile-lru", "volatile-ttl"] as const)(
   (policy) => {
     const world = new CommandWorld();
     add(world, "SET # 1 EX 9");
-    const meta = vi.spyOn(world.store, "meta");
+    const meta = vi.spyOn(world.store, "revisionOf");
     expect(findEvictable(world.store, { ...search, policy })).toHaveLength(1);
     expect(meta.mock.calls.length).toBeLessThanOrEqual(2);
   },

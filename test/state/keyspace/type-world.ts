@@ -1,8 +1,9 @@
 // Changes and reads the key space of a data store in memory.
 
-import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
-import { dataRecords, Recovery, storeConfigDefault } from "../../../src/state/mvcc/index.ts";
 import { type Database, hasLeftovers, KeySpace, sweep } from "../../../src/state/keyspace/index.ts";
+import { RecordStore } from "../../../src/state/records/index.ts";
+import { vi } from "vitest";
+import { Transaction } from "../../../src/state/records/transaction.ts";
 
 /** Numbers from 0 to below 1, the same for the same seed. */
 export function randomOf(seed: number): () => number {
@@ -14,10 +15,7 @@ export function randomOf(seed: number): () => number {
 }
 
 export class TypeWorld {
-  readonly store: ValueStore = new Recovery(
-    { ...storeConfigDefault, records: dataRecords },
-    undefined,
-  ).finish();
+  readonly store: RecordStore = new RecordStore();
 
   change<T>(run: (database: Database) => T): T {
     return this.store.transact((transaction) => {
@@ -25,7 +23,18 @@ export class TypeWorld {
       const result = run(keySpace.database(0));
       keySpace.flush();
       return result;
-    }).value;
+    });
+  }
+
+  /** The records that a change writes or deletes, by their bytes. */
+  writtenBy(run: (database: Database) => void): number[] {
+    using puts = vi.spyOn(Transaction.prototype, "put");
+    using deletions = vi.spyOn(Transaction.prototype, "delete");
+    this.change(run);
+    return [
+      ...puts.mock.calls.map(([key, value]) => key.length + value.length),
+      ...deletions.mock.calls.map(([key]) => key.length),
+    ];
   }
 
   read<T>(run: (database: Database) => T): T {

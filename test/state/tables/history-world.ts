@@ -88,7 +88,7 @@ export class HistoryWorld {
   apply<Kind extends BackupCommandKind>(
     command: BackupCommand & { readonly kind: Kind },
   ): BackupResults[Kind] {
-    const { value } = this.store.transact((transaction) =>
+    const value = this.store.transact((transaction) =>
       applyBackupCommand<BackupCommandKind>(transaction, command, this.now),
     );
     return value as BackupResults[Kind];
@@ -110,9 +110,7 @@ export class HistoryWorld {
   /** Takes one step of background work. Returns whether any was due. */
   step(): boolean {
     const parts = { isLong: false, begin: () => undefined };
-    const { value } = this.store.transact((transaction) =>
-      runJobs(transaction, this.now, 1, parts),
-    );
+    const value = this.store.transact((transaction) => runJobs(transaction, this.now, 1, parts));
     return value.stepCount > 0;
   }
 

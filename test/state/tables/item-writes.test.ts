@@ -99,7 +99,7 @@ class World {
       const outcomes = decodeWrites(encodeWrites(writes)).map((write) => executor.execute(write));
       executor.flush();
       return outcomes;
-    }).value;
+    });
   }
 
   rows(prefix: Uint8Array) {
@@ -252,7 +252,7 @@ describe("an idempotency token", () => {
   const sweep = (world: World) =>
     world.store.transact((transaction) =>
       expireTokens(transaction, { id: 0, state: undefined }, world.now),
-    ).value;
+    );
 
   test("is honoured once, also within one entry", () => {
     const world = new World();

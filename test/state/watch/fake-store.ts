@@ -3,7 +3,7 @@
 
 import type { LeaseId, Revision } from "../../../src/base/index.ts";
 import { bytesToHex, compareBytes, noLease, utf8 } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/contract.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type {
   Commit,
   KeyMeta,

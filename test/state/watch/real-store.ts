@@ -2,7 +2,7 @@
 
 import { bytesToHex, copyBytes, finish, noLease, utf8 } from "../../../src/base/index.ts";
 import type { Revision } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/contract.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type {
   Commit,
   RangeResult,

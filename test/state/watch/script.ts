@@ -13,7 +13,7 @@
 
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
 import type { Revision } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/contract.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type { WatchEvent, WatchNotice, WatchStream } from "../../../src/state/watch/contract.ts";
 import { WatchHub } from "../../../src/state/watch/hub.ts";
 import { KeyValue } from "../../../src/wire/index.ts";

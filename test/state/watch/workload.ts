@@ -2,7 +2,7 @@
 
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
 import type { Revision, Rng } from "../../../src/base/index.ts";
-import { MissingRecords } from "../../../src/state/mvcc/contract.ts";
+import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type { Commit, StoreReader } from "../../../src/state/mvcc/contract.ts";
 import type { WatchOptions, WatchStream } from "../../../src/state/watch/contract.ts";
 import { WatchHub } from "../../../src/state/watch/hub.ts";

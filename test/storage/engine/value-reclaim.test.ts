@@ -3,7 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SeededRng, fromUtf8, utf8 } from "../../../src/base/index.ts";
-import { sealPointer } from "../../../src/storage/engine/engine-records.ts";
+import { openStored, sealPointer } from "../../../src/storage/engine/engine-records.ts";
 import type { CheckedPointer } from "../../../src/storage/engine/engine-records.ts";
 import type { StoredRow } from "../../../src/storage/engine/level-reader.ts";
 import { reclaimValues } from "../../../src/storage/engine/value-reclaim.ts";
@@ -15,6 +15,7 @@ const fullBytes = 50 * valueBytes;
 const keyCount = 400;
 
 class ModelStore implements ReclaimedStore {
+  keptBytes = 0;
   readonly #rng: SeededRng;
   readonly #sizes = new Map<number, number>();
   #last = 0;
@@ -76,10 +77,13 @@ class ModelStore implements ReclaimedStore {
     }
   }
 
-  async rewrite(keys: readonly Uint8Array[], file: number): Promise<void> {
+  async beginScans(): Promise<void> {}
+
+  async rewrite(rows: readonly StoredRow[]): Promise<void> {
     this.step();
-    for (const key of keys.map(fromUtf8)) {
-      if (this.places.get(key)?.file === file) {
+    for (const [name, stored] of rows) {
+      const key = fromUtf8(name);
+      if (this.places.get(key)?.file === (openStored(name, stored) as CheckedPointer).file) {
         this.put(key);
         this.copies++;
       }
@@ -247,9 +251,9 @@ test("a pass that is not pressed rests after each portion that it reads or copie
       yield portion;
     }
   };
-  store.rewrite = (keys, file) => {
+  store.rewrite = (listed) => {
     timesMs.push(performance.now());
-    return rewrite(keys, file);
+    return rewrite(listed);
   };
   let isDone = false;
   const pass = reclaimValues(store).finally(() => {

@@ -15,13 +15,13 @@ import {
   readStrings,
   readStructure,
   type Structure,
-  type ValueReader,
+  type DataReader,
   valueReader,
   Violations,
 } from "../validation/index.ts";
 import { readEntries } from "./legacy-conditions.ts";
 
-function actionOf(attribute: string, entry: Structure, read: ValueReader): UpdateAction {
+function actionOf(attribute: string, entry: Structure, read: DataReader): UpdateAction {
   const violations = new Violations();
   const action = violations.oneOf(
     readString(entry, "Action") ?? "PUT",

@@ -20,7 +20,7 @@ import {
   readString,
   readStructure,
   type Structure,
-  type ValueReader,
+  type DataReader,
   Violations,
   violationText,
 } from "../validation/index.ts";
@@ -154,7 +154,7 @@ function readOperator(
   return name;
 }
 
-function expectation(attribute: string, entry: Structure, read: ValueReader): Condition {
+function expectation(attribute: string, entry: Structure, read: DataReader): Condition {
   const refusal = (text: string): Error => invalidParameter(`${text} for Attribute: ${attribute}`);
   const operator = readOperator(entry, "Expected", attribute);
   const exists = readBoolean(entry, "Exists");

@@ -12,7 +12,7 @@ import {
   AttributeReader,
   readStructure,
   type Structure,
-  type ValueReader,
+  type DataReader,
   valueReader,
 } from "../validation/index.ts";
 import { ExpressionError, expressionTooLarge, refuse } from "./expression-error.ts";
@@ -50,7 +50,7 @@ function readKeys(map: Structure | undefined, member: string, syntax: RegExp): r
 /** A value that is only compared may have one level more than an item. */
 const operandLevelsMax = nestingLevelsMax + 1;
 
-export function operandReader(): ValueReader {
+export function operandReader(): DataReader {
   return valueReader("current", operandLevelsMax);
 }
 

@@ -6,7 +6,6 @@
 import { randomUUID } from "node:crypto";
 import { copyBytes, type Timer } from "../../../base/index.ts";
 import type { NodeHandle, OpenRead } from "../../../node/handle.ts";
-import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import {
   findTable,
   prefixOf,
@@ -24,6 +23,7 @@ import { joinJson, spliceJson } from "../json-splice.ts";
 import { resolveTableName } from "../table-names.ts";
 import { readString, readTableName } from "../validation/index.ts";
 import { describe } from "./tables/description.ts";
+import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
 
 /**
  * Each may hold a batch of items, which has up to 64 MiB.

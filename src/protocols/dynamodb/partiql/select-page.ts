@@ -1,6 +1,6 @@
 // Reads one page of a SELECT: its queries one after the other, or its scan, until the page is full.
 
-import type { ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../state/records/contract.ts";
 import {
   attributeOf,
   equalValues,

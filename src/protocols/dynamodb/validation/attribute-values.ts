@@ -221,13 +221,13 @@ export function readAttributeValue(
   return new AttributeReader(layer, itemBytesMax).value(json, levelsMax);
 }
 
-export type ValueReader = (json: unknown) => AttributeValue;
+export type DataReader = (json: unknown) => AttributeValue;
 
 /** For values that together get the work of one item, however many they are. */
 export function valueReader(
   layer: Layer = "current",
   levelsMax: number = nestingLevelsMax,
-): ValueReader {
+): DataReader {
   const reader = new AttributeReader(layer, itemBytesMax);
   return (json) => reader.element(json, levelsMax);
 }

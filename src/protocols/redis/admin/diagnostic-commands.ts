@@ -55,7 +55,9 @@ function usageInScript(client: ScriptClient, [key = emptyBytes, ...options]: Arg
   // The call of TYPE checks the permission for the key.
   const type = options.length === 1 ? new ErrorReply(syntaxError) : client.call("type", [key]);
   const database = () => client.environment.keySpace.database(client.databaseIndex);
-  return type instanceof ErrorReply ? type : usageOf(database(), key, parseSamples(options));
+  return type instanceof ErrorReply
+    ? type
+    : usageOf(database(), key, parseSamples(options), client.environment.work.featureLevel);
 }
 
 function pauseConnection(

@@ -7,7 +7,8 @@
 
 import type { PermissionChecker } from "../../../node/handle.ts";
 import type { CollectionType, Database, KeySpace, Work } from "../../../state/keyspace/index.ts";
-import type { KeyRange, PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { KeyRange } from "../../../state/mvcc/contract.ts";
+import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
 import type { RedisMessage } from "../../../wire/index.ts";
 import type { ErrorReply } from "../resp/reply.ts";
 import { type Reply } from "../resp/reply.ts";

@@ -4,7 +4,7 @@
 
 import { copyBytes, finish, type Steps } from "../../../base/index.ts";
 import type { Visit } from "../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../state/records/contract.ts";
 import { appendReply } from "../resp/append-reply.ts";
 import { BulkStrings } from "../resp/bulk-strings.ts";
 import { DoubleReply, type Reply } from "../resp/reply.ts";

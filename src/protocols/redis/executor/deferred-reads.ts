@@ -1,7 +1,7 @@
 // Completes the commands of a read that were deferred as too long, in chunks on a pinned revision
 // (../commands/long-reads.ts).
 
-import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
 import type { DataReader, Work } from "../../../state/keyspace/index.ts";
 import type { DeferredRead, Execution } from "../commands/execution/execution.ts";
 import type { KeyUses } from "../commands/execution/key-uses.ts";

@@ -1,5 +1,6 @@
 // Reads figures about the keys, for MEMORY USAGE and INFO.
 
+import { newestFeatureLevel } from "../../../base/index.ts";
 import { expiringKeys } from "../../../state/keyspace/index.ts";
 import { usageOf } from "../commands/keys/memory-usage.ts";
 import { rangeOfKey } from "../commands/permissions/roles.ts";
@@ -10,7 +11,7 @@ export function keyspaceInfoOf(state: StateReads): KeyspaceInfo {
   return {
     usage: async (caller, databaseIndex, key, samples) =>
       state.run(caller, [rangeOfKey(databaseIndex, key)], ({ keySpace }) =>
-        usageOf(keySpace.database(databaseIndex), key, samples),
+        usageOf(keySpace.database(databaseIndex), key, samples, newestFeatureLevel),
       ),
     expiringKeys: async (caller) =>
       state.run(caller, [], ({ nowMs, keySpace }) => expiringKeys(keySpace, nowMs)),

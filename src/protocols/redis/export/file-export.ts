@@ -2,7 +2,6 @@
 // megabytes at most, so memory does not depend on the size of the data or of any key.
 
 import { equalBytes, totalLength } from "../../../base/index.ts";
-import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import { databasesMax, functionDatabase, toUnixMs } from "../../../state/keyspace/index.ts";
 import { valueOf } from "../commands/keys/dump.ts";
 import { FunctionLibraries } from "../commands/scripts/libraries.ts";
@@ -11,6 +10,7 @@ import { libraryBytes } from "../rdb/libraries.ts";
 import { rdbValueBytes } from "../rdb/value.ts";
 import { isLarge, chunkBytes, writeLargeValue } from "./large-values.ts";
 import { type OpenDatabase, PinnedDatabase } from "./pinned-database.ts";
+import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
 
 const pageKeysMax = 512;
 /** What a chunk loads beyond this might be evicted again before it is used. */

@@ -2,7 +2,7 @@
 // read twice.
 
 import { concatBytes, emptyBytes } from "../../../base/index.ts";
-import type { ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../state/records/contract.ts";
 import {
   type Consumer,
   fieldsBytes,

@@ -4,7 +4,7 @@
 // revision at once would load all of it that has changed since.
 
 import { concatBytes } from "../../../base/index.ts";
-import type { ReadSteps } from "../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../state/records/contract.ts";
 import {
   allScores,
   type Database,

@@ -1,8 +1,9 @@
 // Reads one database at a pinned revision, chunk by chunk.
 
-import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
-import { type Database, KeySpace, type Visit } from "../../../state/keyspace/index.ts";
+import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
+import { type Database, KeySpace } from "../../../state/keyspace/index.ts";
 import type { SavedFileWriter } from "../rdb/file-writer.ts";
+import type { Visit } from "../../../state/keyspace/index.ts";
 
 export interface OpenDatabase {
   readonly keySpace: KeySpace;

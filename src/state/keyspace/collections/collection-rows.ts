@@ -1,7 +1,7 @@
 // Iteration over the elements of a collection, in its packed and its large form.
 
 import { partOf, successor } from "../../../base/index.ts";
-import type { ValueRow } from "../../mvcc/contract.ts";
+import type { ValueRow } from "../../records/contract.ts";
 import type { PackedMap } from "./packed-map.ts";
 import type { Work } from "../work.ts";
 

@@ -6,14 +6,14 @@
 
 import {
   compareBytes,
+  copyOfPart,
   emptyBytes,
   newBytes,
-  noLease,
   partOf,
   putBytes,
   totalLength,
 } from "../../../base/index.ts";
-import type { RowVisitor, SearchQuery, SearchResult, ValueRow } from "../../mvcc/contract.ts";
+import type { RowVisitor, SearchQuery, SearchResult, ValueRow } from "../../records/contract.ts";
 import {
   ElementRow,
   keyAt,
@@ -135,7 +135,7 @@ export class Collection {
   has(key: Uint8Array): boolean {
     this.#store.work.read(1, key.length);
     return this.#packed === undefined
-      ? this.#store.reader.meta(this.#elementOf(key)) !== undefined
+      ? this.#store.reader.revisionOf(this.#elementOf(key)) !== 0
       : this.#packed.has(key);
   }
 
@@ -152,7 +152,7 @@ export class Collection {
       return isNew;
     }
     this.#isFilled = true;
-    return this.#store.writer.put(this.#elementOf(key), value, noLease) === undefined;
+    return this.#store.writer.put(this.#elementOf(key), value);
   }
 
   /** Returns whether it was there. */
@@ -161,7 +161,7 @@ export class Collection {
     this.#isFilled = false;
     const isDeleted =
       this.#packed === undefined
-        ? this.#store.writer.delete(this.#elementOf(key), false).deleted > 0
+        ? this.#store.writer.delete(this.#elementOf(key))
         : this.#packed.delete(key);
     this.isChanged ||= isDeleted;
     return isDeleted;
@@ -171,7 +171,7 @@ export class Collection {
   clear(): void {
     if (this.#id !== 0) {
       // The sweep removes them.
-      this.#store.writer.put(droppedKey(this.#id), emptyBytes, noLease);
+      this.#store.writer.put(droppedKey(this.#id), emptyBytes);
     }
     this.state = undefined;
     this.#id = 0;
@@ -191,7 +191,7 @@ export class Collection {
       keys.forEach((key) => this.delete(key));
       return true;
     }
-    this.#store.writer.put(abandonedKey(this.#id, start), end, noLease);
+    this.#store.writer.put(abandonedKey(this.#id, start), end);
     this.isChanged = true;
     return false;
   }
@@ -375,7 +375,12 @@ export class Collection {
   /** Visits the elements of [start, end) at once, and perhaps others. Their bytes stay valid. */
   visitRows(visitor: RowVisitor, start: Uint8Array, end: Uint8Array): void {
     if (this.#packed === undefined) {
-      this.visitOf(visitor, true, Number.MAX_SAFE_INTEGER, start, end).run();
+      const show: RowVisitor = (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+        const ownKey = copyOfPart(key, keyStart, keyEnd);
+        const ownValue = copyOfPart(value, valueStart, valueEnd);
+        visitor(ownKey, 0, ownKey.length, ownValue, 0, ownValue.length);
+      };
+      this.visitOf(show, true, Number.MAX_SAFE_INTEGER, start, end).run();
     } else {
       this.#packed.visit((key, keyStart, keyEnd, value, valueStart, valueEnd) => {
         this.#store.work.read(1, 0);
@@ -469,10 +474,9 @@ export class Collection {
   /** Gives each element a record of its own. */
   #spread(packed: PackedMap): void {
     this.#enlarge(this.#store.nextId());
-    this.#store.writer.expectNewKeys?.(this.#prefix);
     for (let index = 0; index < packed.size; index++) {
       const { key, value } = packed.rowAt(index);
-      this.#store.writer.put(this.#elementOf(key), value, noLease);
+      this.#store.writer.put(this.#elementOf(key), value);
     }
   }
 }

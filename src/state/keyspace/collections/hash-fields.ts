@@ -19,7 +19,7 @@ import {
   writeU64,
   writeVarint,
 } from "../../../base/index.ts";
-import type { RowVisitor } from "../../mvcc/contract.ts";
+import type { RowVisitor } from "../../records/contract.ts";
 import type { Collection } from "./collection.ts";
 import { type RemovalBudget, removeWithin } from "../expiry/removal-budget.ts";
 import type { TakePart } from "../data-store.ts";

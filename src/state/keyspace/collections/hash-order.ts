@@ -4,7 +4,7 @@
 //   tag(1) hash(4) name
 
 import { partOf, putBytes, readU32, successor, writeU32 } from "../../../base/index.ts";
-import type { ValueRow } from "../../mvcc/contract.ts";
+import type { ValueRow } from "../../records/contract.ts";
 import type { Collection } from "./collection.ts";
 import { elementKeys } from "./scratch-keys.ts";
 import { hashOf } from "../records.ts";

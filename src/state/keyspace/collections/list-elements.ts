@@ -1,7 +1,7 @@
 // The elements of a list. Each is stored in the collection under its position (positions.ts).
 
 import { emptyBytes, equalBytes, successor } from "../../../base/index.ts";
-import type { RowVisitor, ValueRow } from "../../mvcc/contract.ts";
+import type { RowVisitor, ValueRow } from "../../records/contract.ts";
 import type { Collection, ElementSearch, Matches } from "./collection.ts";
 import type { TakePart } from "../data-store.ts";
 import { positionAfter, positionBefore, positionBetween } from "./positions.ts";

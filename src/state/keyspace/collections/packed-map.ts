@@ -12,7 +12,7 @@ import {
   varintLength,
   writeVarint,
 } from "../../../base/index.ts";
-import type { RowVisitor, ValueRow } from "../../mvcc/contract.ts";
+import type { RowVisitor, ValueRow } from "../../records/contract.ts";
 import { newRecord } from "../records.ts";
 import type { Work } from "../work.ts";
 

@@ -17,7 +17,7 @@ import {
   successor,
   writeU32,
 } from "../../../base/index.ts";
-import type { RowVisitor } from "../../mvcc/contract.ts";
+import type { RowVisitor } from "../../records/contract.ts";
 import type { Collection } from "./collection.ts";
 import type { CollectionRow } from "./collection-rows.ts";
 import { packedElementsMax } from "./packed-map.ts";

@@ -1,6 +1,6 @@
 // A deferred scan of a large collection, to be run at once or in chunks.
 
-import type { PinnedReader, ReadSteps, RowQuery, RowVisitor } from "../../mvcc/contract.ts";
+import type { PinnedReader, ReadSteps, RowQuery, RowVisitor } from "../../records/contract.ts";
 import type { DataReader } from "../data-store.ts";
 
 export class Visit {

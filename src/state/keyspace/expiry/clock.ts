@@ -2,7 +2,7 @@
 // which is the clock plus an offset. So a correction of the date changes no time to live
 // (docs/decisions/data-clock.md).
 
-import { noLease, readU64, writeU64 } from "../../../base/index.ts";
+import { readU64, writeU64 } from "../../../base/index.ts";
 import type { DataReader, DataWriter } from "../data-store.ts";
 import { clockKey } from "../records.ts";
 
@@ -39,7 +39,7 @@ export function moveClock(
   if (clockOffsetMs !== 0) {
     writeU64(record, 8, clockMs + clockOffsetMs);
   }
-  writer.put(clockKey, record, noLease);
+  writer.put(clockKey, record);
 }
 
 /**

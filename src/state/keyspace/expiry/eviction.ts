@@ -5,8 +5,8 @@
 // single keys, and need far fewer pages. Of this sample the least recently or least frequently used
 // are evicted. Redis samples too: it is close to exact, and needs no state for each key.
 
-import { type Revision, successor } from "../../../base/index.ts";
-import type { StoreReader } from "../../mvcc/contract.ts";
+import type { Revision } from "../../../base/index.ts";
+import type { DataStore } from "../../records/contract.ts";
 import type { DataReader, DataWriter } from "../data-store.ts";
 import { commonDatabase, KeySpace } from "../key-space.ts";
 import { removeKey } from "./maintenance.ts";
@@ -68,7 +68,7 @@ export interface EvictionSearch {
   frequency(hash: number): number;
 }
 
-type SizedReader = DataReader & Pick<StoreReader, "rangeSizeBytes">;
+type SizedReader = DataReader & Pick<DataStore, "recordBytes">;
 
 interface Candidate {
   readonly head: Uint8Array;
@@ -86,10 +86,10 @@ export function findEvictable(reader: SizedReader, search: EvictionSearch): Uint
   const keySpace = new KeySpace(reader);
   const candidates: Candidate[] = [];
   for (const head of headsFor(keySpace, search, keysMax)) {
-    const meta = isOfClients(keySpace, head) ? reader.meta(head) : undefined;
-    if (meta !== undefined) {
+    const written = isOfClients(keySpace, head) ? reader.revisionOf(head) : 0;
+    if (written !== 0) {
       const hash = hashOfHead(head);
-      const lastUse = Math.max(meta.modRevision, search.lastRead(hash));
+      const lastUse = Math.max(written, search.lastRead(hash));
       candidates.push({ head, lastUse, frequency: search.frequency(hash) });
     }
   }
@@ -182,7 +182,7 @@ function take(
     if (taken.length > 0 && (isEnough || taken.length === keysMax)) {
       break;
     }
-    const recordBytes = reader.rangeSizeBytes({ key: head, rangeEnd: successor(head) }, 1, 0);
+    const recordBytes = reader.recordBytes(head);
     freedBytes += Math.max(recordBytes, averageBytes);
     readBytes += recordBytes;
     taken.push(head);
@@ -201,9 +201,9 @@ export function evict(
   const evicted: EvictedKey[] = [];
   // A command that a faulty member has forwarded may name anything.
   for (const head of heads.filter(isHead)) {
-    const changed = reader.meta(head)?.modRevision;
+    const changed = reader.revisionOf(head);
     const databaseIndex = keySpace.indexOf(spaceOfHead(head));
-    if (changed !== undefined && changed <= revision && databaseIndex !== undefined) {
+    if (changed !== 0 && changed <= revision && databaseIndex !== undefined) {
       removeKey(reader, writer, head);
       keySpace.discard(databaseIndex, hashOfHead(head));
       evicted.push({ databaseIndex, key: nameOfHead(head) });

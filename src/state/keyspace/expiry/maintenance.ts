@@ -107,7 +107,7 @@ function removeExpiredKeys(
   removeWithin(budget, rows, (row) => {
     const { head } = parseDeadline(row);
     // Also where its database was emptied meanwhile, and the key itself is gone.
-    writer.delete(row, false);
+    writer.delete(row);
     const databaseIndex = keySpace.indexOf(spaceOfHead(head));
     if (databaseIndex !== undefined) {
       expired.push({ databaseIndex, key: nameOfHead(head), part: "key" });
@@ -135,7 +135,7 @@ function removeExpiredFields(
     const databaseIndex = keySpace.indexOf(spaceOfHead(head));
     if (databaseIndex === undefined) {
       // Its database was emptied.
-      writer.delete(row, false);
+      writer.delete(row);
     } else if (left > 0) {
       const database = keySpace.database(databaseIndex);
       const key = nameOfHead(head);
@@ -184,11 +184,11 @@ export function sweepFirst(
     if (isHead(key)) {
       budget.bytesLeft -= removeKey(reader, writer, key);
     } else {
-      writer.delete(key, false);
+      writer.delete(key);
     }
   });
   if (count < recordsMax && budget.bytesLeft > 0) {
-    writer.delete(reason, false);
+    writer.delete(reason);
   }
   return count + 1;
 }

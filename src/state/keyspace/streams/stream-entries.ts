@@ -7,8 +7,15 @@
 //
 // The second one is there as long as the key is, so that a stream may be without entries.
 
-import { newBytes, putBytes, readVarint, varintLength, writeVarint } from "../../../base/index.ts";
-import type { RowVisitor } from "../../mvcc/contract.ts";
+import {
+  copyOfPart,
+  newBytes,
+  putBytes,
+  readVarint,
+  varintLength,
+  writeVarint,
+} from "../../../base/index.ts";
+import type { RowVisitor } from "../../records/contract.ts";
 import type { Collection, CollectionState } from "../collections/collection.ts";
 import {
   readStreamId,
@@ -252,7 +259,7 @@ export class StreamEntries implements CollectionState {
     const show: RowVisitor = (key, keyStart, _keyEnd, value, start, end) =>
       take({
         id: readStreamId(key, keyStart + 1),
-        fields: decodeFields(value.subarray(start, end)),
+        fields: decodeFields(copyOfPart(value, start, end)),
       });
     const [start, end] = [this.#startKey(first), endKey(last)];
     return this.#collection.visitOf(show, true, limit, start, end, isReverse);

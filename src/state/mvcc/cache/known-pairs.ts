@@ -9,7 +9,7 @@
 
 import type { HistoryBlock } from "../history/history-block.ts";
 import type { PairReader } from "../history/key-value-codec.ts";
-import { hashOfPart } from "../numbers.ts";
+import { hashOfPart } from "../../paging/index.ts";
 
 /** Places that a hash may have. */
 const bucketPlaces = 4;

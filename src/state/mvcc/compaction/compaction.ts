@@ -22,7 +22,7 @@ import { assert } from "../../../base/index.ts";
 import type { Revision } from "../../../base/index.ts";
 import { blockLayout, positionBytes, positionKey, writeMoreDead } from "../tree/block-entry.ts";
 import { CompactionPace } from "./compaction-pace.ts";
-import { MissingRecords } from "../contract.ts";
+import { MissingRecords } from "../../paging/index.ts";
 import type { PageRef } from "../tree/directory.ts";
 import type { HistoryBlock } from "../history/history-block.ts";
 import type { Page } from "../tree/page.ts";

@@ -26,7 +26,8 @@ import {
 import type { LeaseId } from "../../../base/index.ts";
 import type { KeyEntry } from "../tree/key-entry.ts";
 import { pairFieldTag, pairLength, putPair } from "./key-value-codec.ts";
-import { getLease, getU32, getU48, setLease, setU48, VarintReader } from "../numbers.ts";
+import { getLease, setLease, VarintReader } from "../numbers.ts";
+import { getU32, getU48, setU48 } from "../../paging/index.ts";
 
 const format = 1;
 export const fixedBytes = 11;

@@ -13,7 +13,7 @@ import { BlockStarts, isAtOrAfter } from "./block-starts.ts";
 import type { BlockName } from "../cache/cached-blocks.ts";
 import type { Group } from "../tree/directory.ts";
 import { type NewEvent, HistoryBlock, measureBody } from "./history-block.ts";
-import { getU32, getU48 } from "../numbers.ts";
+import { getU32, getU48 } from "../../paging/index.ts";
 import { visitEntries } from "../tree/page-walk.ts";
 import type { Page } from "../tree/page.ts";
 import { PageTree } from "../tree/page-tree.ts";

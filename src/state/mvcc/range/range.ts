@@ -98,10 +98,7 @@ function endOfIndex({ keys }: StoreState): Uint8Array {
 
 /** The latest pair's metadata. */
 export function readMeta(state: StoreState, key: Uint8Array): KeyMeta | undefined {
-  const { keys, newKeys, entry, pair } = state;
-  if (newKeys.covers(key)) {
-    return newKeys.find(key, pair) ? metaOf(pair) : undefined;
-  }
+  const { keys, entry } = state;
   const slot = keys.locate(key);
   if (slot < 0) {
     return undefined;

@@ -13,7 +13,7 @@
 import { assert, CorruptionError, varintLength, writeVarint } from "../../../base/index.ts";
 import type { BatchOperation } from "../../../storage/engine/engine.ts";
 import { blockLayout } from "../tree/block-entry.ts";
-import type { Checkpoint } from "../contract.ts";
+import type { Checkpoint } from "../../paging/contract.ts";
 import { encodeGroup } from "../tree/directory.ts";
 import type { Group, PageRef } from "../tree/directory.ts";
 import type { BlockRewrite } from "../history/history.ts";

@@ -16,7 +16,7 @@
 // cost of a write would grow with the size of the store.
 
 import { bytesToHex, readU64, writeU32, writeU64 } from "../../../base/index.ts";
-import { getU32, getU48, setU48 } from "../numbers.ts";
+import { getU32, getU48, setU48 } from "../../paging/index.ts";
 
 const revisionMax = Number.MAX_SAFE_INTEGER;
 const subMax = 0xffff_ffff;
@@ -130,12 +130,6 @@ export function isDataRecord(key: Uint8Array): boolean {
   return (
     first === historyPrefix || first === groupPrefix || first === pagePrefix || first === metaKey[0]
   );
-}
-
-/** A record's key as that of a Map. */
-export function nameOfRecord(key: Uint8Array): string {
-  // Spreading the bytes would go through an iterator, which takes four times as long.
-  return Reflect.apply(String.fromCharCode, undefined, key) as string;
 }
 
 /** How errors name a record. */

@@ -79,19 +79,6 @@ export class Writer {
     this.#state.history.mark();
   }
 
-  /** As `ValueTransaction.expectNewKeys`. */
-  expectNewKeys(prefix: Uint8Array): void {
-    // Where events are watched, each is noted as it is written.
-    if (!this.#isWatched) {
-      this.#state.newKeys.expect(prefix, this.#state.revision + 1);
-    }
-  }
-
-  /** Puts everything that was written into the index. */
-  settle(): void {
-    this.#state.newKeys.settle();
-  }
-
   /** Events since `begin`. */
   get eventCount(): number {
     return this.#written;
@@ -103,14 +90,7 @@ export class Writer {
   }
 
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): KeyMeta | undefined {
-    const { keys, entry, located, newKeys } = this.#state;
-    if (newKeys.covers(key)) {
-      if (lease === noLease && !newKeys.find(key, this.#state.pair)) {
-        this.#putNew(key, value);
-        return undefined;
-      }
-      newKeys.settle();
-    }
+    const { keys, entry, located } = this.#state;
     const slot = located.locate(key);
     if (slot >= 0) {
       entry.read(keys.page, slot);
@@ -132,35 +112,8 @@ export class Writer {
     return replaced;
   }
 
-  /** A key that is written for the first time, and enters the index with others like it. */
-  #putNew(key: Uint8Array, value: Uint8Array): void {
-    const { entry, history, newKeys } = this.#state;
-    const newEvent = this.#newEvent;
-    entry.clear();
-    newEvent.deleted = false;
-    newEvent.key = key;
-    newEvent.value = value;
-    newEvent.revision = this.#state.revision + 1;
-    newEvent.sub = this.#written;
-    newEvent.depth = 1;
-    newEvent.level = 0;
-    newEvent.create = newEvent.revision;
-    newEvent.version = 1;
-    newEvent.lease = noLease;
-    const size = history.append(newEvent);
-    const { bytes, end } = history.block;
-    newKeys.add(bytes, end - history.bodyBytes, newEvent, size);
-    this.#replaced.push(this.#state.keys.page, -1);
-    this.#written++;
-    this.#state.putBytes += key.length + value.length;
-    this.#state.visibleRevision = newEvent.revision;
-  }
-
   delete(key: Uint8Array, wantPrevious: boolean): Deletion {
-    const { keys, entry, newKeys, pager } = this.#state;
-    if (newKeys.covers(key)) {
-      newKeys.settle();
-    }
+    const { keys, entry, pager } = this.#state;
     const slot = keys.locate(key);
     if (slot >= 0) {
       entry.read(keys.page, slot);
@@ -188,7 +141,6 @@ export class Writer {
 
   *deleteLeaseKeys(lease: LeaseId): Steps<void> {
     const { keys, pager } = this.#state;
-    this.settle();
     // What is missing is named together, before anything must be rolled back.
     yield* this.#forLeaseKeys(lease, (key) => keys.isLoaded(key));
     pager.throwIfMissing();
@@ -224,7 +176,6 @@ export class Writer {
     if (isSingleKey(range)) {
       return this.delete(range.key, wantPrevious);
     }
-    this.settle();
     const { start, end, empty } = toBounds(range);
     const previous = empty ? [] : yield* this.#prepare(start, end, wantPrevious);
     const before = this.#written;
@@ -275,7 +226,6 @@ export class Writer {
 
   /** Rolls back everything that was written since `begin`. */
   undo(): void {
-    this.settle();
     const { keys, history } = this.#state;
     for (let i = this.#written - 1; i >= 0; i--) {
       const image = this.#replaced.pop();

@@ -2,7 +2,7 @@
 // bytes.
 
 import { writeU32 } from "../../../base/index.ts";
-import { getU32, getU48, setU48 } from "../numbers.ts";
+import { getU32, getU48, setU48 } from "../../paging/index.ts";
 import { hiddenFlag } from "./page-layout.ts";
 import type { Page } from "./page.ts";
 import type { TreeLayout } from "./tree-layout.ts";

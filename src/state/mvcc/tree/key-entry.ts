@@ -6,7 +6,7 @@
 // `mod` is the position of the key's newest event. A deleted key keeps its entry, a tombstone with
 // the create revision and version of the deleted pair, until compaction has passed it. `depth`
 // counts the key's events; `size` is the size of the newest one in its block. Two flags tell whether
-// its value begins with a zero byte (`ValueReader.presence`). In the data store, where no key has a
+// its value begins with a zero byte (`DataReader.presence`). In the data store, where no key has a
 // lease, that field has the number that the value begins with, 6 bytes, if there is one.
 //
 // Anchors make old versions quick to find. Anchor k (1 to 7) is the newest event whose depth is a
@@ -16,8 +16,9 @@
 
 import { noLease, writeU32 } from "../../../base/index.ts";
 import type { LeaseId } from "../../../base/index.ts";
-import { numberMark } from "../contract.ts";
-import { getLease, getU32, getU48, setLease, setU48 } from "../numbers.ts";
+import { numberMark } from "../../records/index.ts";
+import { getLease, setLease } from "../numbers.ts";
+import { getU32, getU48, setU48 } from "../../paging/index.ts";
 import { extrasMax } from "./page.ts";
 import { extraBytes, hiddenFlag } from "./page-layout.ts";
 import type { Page } from "./page.ts";

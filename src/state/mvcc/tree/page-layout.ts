@@ -1,7 +1,8 @@
 // The sizes and the header of a page record (page.ts draws it), and the validation of its entries.
 
 import { skipEqual, writeU32 } from "../../../base/index.ts";
-import { getU24, getU32, headOf, setU24 } from "../numbers.ts";
+import { getU24, headOf, setU24 } from "../numbers.ts";
+import { getU32 } from "../../paging/index.ts";
 
 export const format = 1;
 export const headerBytes = 32;

@@ -309,25 +309,6 @@ export class PageTree {
     this.ref = ref;
   }
 
-  /** Gives the entries from a slot on, which is not the first, a page of their own. */
-  cut(slot: number): void {
-    this.#cut(this.group, this.ref, slot);
-    this.#splitGroupIfLarge(this.group);
-  }
-
-  /**
-   * Puts pages of new entries behind the one that `locate` found. Their keys, in order, lie between
-   * its last key and the next page.
-   */
-  addPages(pages: readonly Page[]): void {
-    const { group, ref } = this;
-    for (const { visible, total, weight, newest } of this.#enter(group, ref, pages)) {
-      this.#addTo(group, visible, total, weight);
-      group.newest = Math.max(group.newest, newest);
-    }
-    this.#splitGroupIfLarge(group);
-  }
-
   #enter(group: Group, after: PageRef, pages: readonly Page[]): PageRef[] {
     const refs = group.refs as PageRef[];
     const { page } = after;

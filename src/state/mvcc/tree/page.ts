@@ -17,7 +17,8 @@
 import { commonLength, CorruptionError, emptyBytes, newBytes } from "../../../base/index.ts";
 import { putPart, skipEqual, writeU32 } from "../../../base/index.ts";
 import type { JoinedPairs } from "../range/joined-pairs.ts";
-import { getU24, getU32, getU48, headOf, setU24, setU48 } from "../numbers.ts";
+import { getU24, headOf, setU24 } from "../numbers.ts";
+import { getU32, getU48, setU48 } from "../../paging/index.ts";
 import {
   capacityFor,
   entriesAddUp,
@@ -29,7 +30,6 @@ import {
   putHead,
   slotBytes,
 } from "./page-layout.ts";
-import type { ValueHashes } from "../values/value-hashes.ts";
 import type { VisibleSlots } from "./visible-slots.ts";
 
 export const extrasMax = 7;
@@ -56,10 +56,9 @@ export class Page {
   isHeld = false;
   /** Never evicted: the page that new entries are appended to without asking. */
   pinned = false;
-  /** Its pairs were read since it changed last; see range/joined-pairs.ts and values/search.ts. */
+  /** Its pairs were read since it changed last; see range/joined-pairs.ts. */
   wasPassed = false;
   joined: JoinedPairs | undefined;
-  valueHashes: ValueHashes | undefined;
   /** Entries that changed since the record was written have a later revision than this. */
   writtenRevision = 0;
   /** Not all have: entries have gone since then, or have come from another page. */

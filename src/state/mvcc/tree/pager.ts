@@ -5,7 +5,7 @@
 // `want`, and throw the result of `takeMissing`.
 
 import { CorruptionError } from "../../../base/index.ts";
-import { MissingRecords } from "../contract.ts";
+import { MissingRecords } from "../../paging/index.ts";
 import { decodeGroupRefs, groupStampOf } from "./directory.ts";
 import type { Group, PageRef } from "./directory.ts";
 import { JoinedPages } from "../range/joined-pages.ts";
@@ -13,7 +13,6 @@ import { Page } from "./page.ts";
 import { applyPatch, makePatch } from "./page-parts.ts";
 import { describeRecord } from "../recovery/record-keys.ts";
 import type { RecordSpace } from "../recovery/record-keys.ts";
-import type { ValueHashes } from "../values/value-hashes.ts";
 
 /** What an object of a page in memory costs besides its buffer, bytes (measured, rounded up). */
 export const pageOverheadBytes = 400;
@@ -263,7 +262,7 @@ export class Pager {
   /** The reverse of `enter`. */
   leave(ref: PageRef): void {
     const page = ref.page as Page;
-    this.#dropDerived(page);
+    this.joined.drop(page);
     const last = this.#ring.pop() as PageRef;
     if (last !== ref) {
       this.#ring[ref.ring] = last;
@@ -273,20 +272,6 @@ export class Pager {
     ref.ring = -1;
     this.memoryBytes -= page.bytes.length + pageOverheadBytes;
     this.markClean(page);
-  }
-
-  /** The page has none yet. */
-  keepHashes(page: Page, hashes: ValueHashes): void {
-    page.valueHashes = hashes;
-    this.memoryBytes += hashes.costBytes;
-  }
-
-  #dropDerived(page: Page): void {
-    this.joined.drop(page);
-    if (page.valueHashes !== undefined) {
-      this.memoryBytes -= page.valueHashes.costBytes;
-      page.valueHashes = undefined;
-    }
   }
 
   /** A page's buffer was replaced by one of another size. */
@@ -306,7 +291,7 @@ export class Pager {
   /** The page is about to differ, or differs, from what is on disk. */
   markDirty(group: Group, page: Page): void {
     page.wasPassed = false;
-    this.#dropDerived(page);
+    this.joined.drop(page);
     if (!page.dirty) {
       page.dirty = true;
       if (this.#changedAt(group) === undefined) {

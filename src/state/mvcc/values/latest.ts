@@ -1,8 +1,8 @@
 // Reads the latest values by key and by rank. With rows.ts this is the basis of Redis' data types.
 // Nothing is encoded; values are views of their history blocks.
 
-import { compareBytes, successor } from "../../../base/index.ts";
-import type { Presence } from "../contract.ts";
+import { compareBytes } from "../../../base/index.ts";
+import type { Presence } from "../../records/contract.ts";
 import type { Group, PageRef } from "../tree/directory.ts";
 import {
   beginsWithZeroAt,
@@ -18,10 +18,7 @@ import { visibleAtRank, visibleBefore } from "../tree/visible-slots.ts";
 
 /** The value of a key, or undefined. */
 export function readValue(state: StoreState, key: Uint8Array): Uint8Array | undefined {
-  const { keys, history, newKeys, pair } = state;
-  if (newKeys.covers(key)) {
-    return newKeys.find(key, pair) ? pair.value : undefined;
-  }
+  const { keys, history, pair } = state;
   if (history.cache.pairs.find(key, pair)) {
     return pair.value;
   }
@@ -37,11 +34,7 @@ export function readValue(state: StoreState, key: Uint8Array): Uint8Array | unde
  * A value that begins with a zero byte or a number is read only where an earlier version wrote it.
  */
 export function readPresence(state: StoreState, key: Uint8Array): Presence {
-  const { keys, newKeys, pair } = state;
-  if (newKeys.covers(key)) {
-    const value = newKeys.find(key, pair) ? pair.value : undefined;
-    return value?.[0] === 0 ? "zero" : value;
-  }
+  const { keys } = state;
   const slot = keys.locate(key);
   if (slot < 0 || isDeletedAt(keys.page, slot)) {
     return undefined;
@@ -63,8 +56,7 @@ export function readPresence(state: StoreState, key: Uint8Array): Presence {
  * has passed that, since nobody knows then.
  */
 export function isUnchangedSince(state: StoreState, key: Uint8Array, revision: number): boolean {
-  const { keys, newKeys, compacted } = state;
-  newKeys.settleWithin(key, successor(key));
+  const { keys, compacted } = state;
   const slot = keys.locate(key);
   return revision >= compacted && (slot < 0 || modRevisionAt(keys.page, slot) <= revision);
 }
@@ -79,7 +71,6 @@ export function countKeys(
   if (compareBytes(start, end) >= 0) {
     return 0;
   }
-  state.newKeys.settleWithin(start, end);
   state.countBounds.begin();
   const count = countAt(state, start, end, revision);
   state.pager.throwIfMissing();
@@ -93,8 +84,7 @@ export function keyAtRank(
   end: Uint8Array,
   rank: number,
 ): Uint8Array | undefined {
-  const { keys, newKeys } = state;
-  newKeys.settleWithin(start, end);
+  const { keys } = state;
   let left = rank;
   const first = keys.findGroup(start);
   const groupsEnd = Math.min(keys.findGroup(end) + 1, keys.groups.length);

@@ -1,18 +1,17 @@
 // A snapshot read: the values of a store at one revision, while it keeps changing. The revision may
 // be compacted meanwhile: that frees nothing until the reader is released.
 
-import {
-  type KeyMeta,
-  type PinnedReader,
-  type Presence,
-  type ReadAhead,
-  type ReadSteps,
-  type RowQuery,
-  type RowVisitor,
-  type SearchQuery,
-  type SearchResult,
-  type ValueRow,
-} from "../contract.ts";
+import type {
+  PinnedReader,
+  Presence,
+  ReadAhead,
+  ReadSteps,
+  RowQuery,
+  RowVisitor,
+  SearchQuery,
+  SearchResult,
+  ValueRow,
+} from "../../records/contract.ts";
 import { modRevisionAt } from "../tree/key-entry.ts";
 import type { PairReader } from "../history/key-value-codec.ts";
 import { countKeys, isUnchangedSince, readPresence, readValue } from "./latest.ts";
@@ -44,8 +43,8 @@ export class PinnedRevision implements PinnedReader {
     return this.#state;
   }
 
-  meta(key: Uint8Array): KeyMeta | undefined {
-    return this.#read(key, readMeta, metaOf);
+  revisionOf(key: Uint8Array): number {
+    return this.#read(key, readMeta, metaOf)?.modRevision ?? 0;
   }
 
   value(key: Uint8Array): Uint8Array | undefined {

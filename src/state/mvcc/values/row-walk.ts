@@ -21,7 +21,6 @@ export function collect(
   end: Uint8Array,
   isReverse: boolean,
 ): void {
-  state.newKeys.settleWithin(start, end);
   let from = start;
   let to = end;
   while (!collector.isFull && compareBytes(from, to) < 0) {
@@ -69,19 +68,6 @@ export abstract class Collector {
   /** Keys from the first missing record on. */
   protected get aheadCount(): number {
     return this.#found - this.#taken;
-  }
-
-  /** The walk has come to a page. True if its keys need not be added one by one. */
-  passes(_page: Page, _isWhole: boolean): boolean {
-    return false;
-  }
-
-  /** Counts all its keys as taken. */
-  protected takePage(page: Page, isReverse: boolean): void {
-    this.#found += page.visible;
-    this.#taken += page.visible;
-    this.#page = page;
-    this.#slot = isReverse ? 0 : page.count - 1;
   }
 
   skip(visible: number): void {
@@ -212,10 +198,8 @@ function walkGroup(
       page.touched = true;
       const from = i === first && start !== undefined ? page.lowerBound(start) : 0;
       const to = i === last && end !== undefined ? page.lowerBound(end) : page.count;
-      if (!rows.passes(page, to - from === page.count)) {
-        const isVisibleOnly = ref.newest <= rows.revision;
-        (isReverse ? walkPageBackward : walkPage)(rows, page, from, to, isVisibleOnly);
-      }
+      const isVisibleOnly = ref.newest <= rows.revision;
+      (isReverse ? walkPageBackward : walkPage)(rows, page, from, to, isVisibleOnly);
     }
     i += step;
   }

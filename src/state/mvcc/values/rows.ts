@@ -1,7 +1,7 @@
 // Reads ranges of values, in either direction. Values are views of their blocks.
 
 import { newBytes } from "../../../base/index.ts";
-import type { ReadAhead, RowVisitor, ValueRow } from "../contract.ts";
+import type { ReadAhead, RowVisitor, ValueRow } from "../../records/contract.ts";
 import type { PageRef } from "../tree/directory.ts";
 import { FoundBlocks } from "../cache/found-blocks.ts";
 import type { PairReader } from "../history/key-value-codec.ts";
@@ -227,7 +227,7 @@ class RowCollector extends PairCollector {
   }
 }
 
-class ShownRows extends PairCollector {
+export class ShownRows extends PairCollector {
   readonly #visitor: RowVisitor;
 
   constructor(state: StoreState, limit: number, revision: number, visitor: RowVisitor) {

@@ -1,6 +1,6 @@
 // The backups of tables: a description, and a copy of the items as they were at one moment.
 
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import type { TableSchema } from "../catalog/schema.ts";
 import { TableResources } from "../changes/table-resources.ts";
 import type { Counts } from "../items/counts.ts";

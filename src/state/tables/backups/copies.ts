@@ -2,7 +2,7 @@
 // While one lasts, its source keeps what it needs: items and history are neither dropped nor
 // trimmed, and a backup cannot be deleted.
 
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import type { Position } from "../changes/change-log.ts";
 import { putJson, readJson } from "../changes/table-resources.ts";
 import { rangeOfPrefix, recordKey } from "../items/records.ts";
@@ -59,5 +59,5 @@ export function putCopy(transaction: TableTransaction, copy: Copy): void {
 }
 
 export function removeCopy(transaction: TableTransaction, { sourceId, targetId }: Copy): void {
-  transaction.delete(recordKey("copy", [sourceId, targetId]), false);
+  transaction.delete(recordKey("copy", [sourceId, targetId]));
 }

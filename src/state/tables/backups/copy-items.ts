@@ -1,7 +1,6 @@
 // Copies the items of a table or a backup, a bounded part in each step. The first step is taken by
 // the command that asks for the copy, so that a small table needs no other.
 
-import { noLease } from "../../../base/index.ts";
 import { findTableById, putTable } from "../catalog/catalog.ts";
 import { allIndexesOf } from "../catalog/schema.ts";
 import { beginTransition } from "../catalog/transitions.ts";
@@ -43,7 +42,7 @@ interface Progress {
 function backupTarget(transaction: TableTransaction, id: number, name: BackupName): ItemTarget {
   return {
     fanOut: 1,
-    write: (suffix, record) => transaction.put(backupItemKeyOf(id, suffix), record, noLease),
+    write: (suffix, record) => transaction.put(backupItemKeyOf(id, suffix), record),
     endStep(isLast) {
       const backup = isLast ? backups.find(transaction, name) : undefined;
       if (backup !== undefined) {

@@ -1,8 +1,8 @@
 // What the cluster's date was at each time of its monotonic clock. The history of a table goes by
 // that clock, so no correction of the date reorders or trims it, but a restore names a date.
 
-import { noLease, readU64 } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import { readU64 } from "../../../base/index.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { encodeTime, kindBytes, rangeOfPrefix, recordKey } from "../items/records.ts";
 import { type Now, stepRecordsMax, type TableTransaction } from "../maintenance/job.ts";
 
@@ -34,13 +34,13 @@ export function noteDateCorrection(transaction: TableTransaction, uncorrected: N
   const { clockMs, unixMs } = uncorrected;
   const neededFrom = correctionKey(clockMs - recoveryDaysMax * dayMs);
   for (const old of transaction.keys(corrections.start, neededFrom, stepRecordsMax, false)) {
-    transaction.delete(old, false);
+    transaction.delete(old);
   }
   const key = correctionKey(clockMs);
   const isNeeded = transaction.count(recoveries.start, recoveries.end) > 0;
   // A date that has not lasted a millisecond has no epoch.
   if (isNeeded && transaction.value(key) === undefined) {
-    transaction.put(key, encodeTime(unixMs), noLease);
+    transaction.put(key, encodeTime(unixMs));
   }
 }
 

@@ -11,11 +11,10 @@ import {
   concatBytes,
   emptyBytes,
   equalBytes,
-  noLease,
   partOf,
   varints,
 } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import {
   ChangeLog,
   encodePosition,
@@ -64,7 +63,7 @@ export function keepBeforeImage(
   const { itemCount, sizeBytes, storedBytes } = readCounts(transaction, tableId);
   const entry = concatBytes([varints(itemCount, sizeBytes, storedBytes), suffix]);
   const position = historyLogOf(tableId).append(transaction, entry, clockMs);
-  transaction.put(imageKeyOf(tableId, suffix, position), before?.record ?? emptyBytes, noLease);
+  transaction.put(imageKeyOf(tableId, suffix, position), before?.record ?? emptyBytes);
 }
 
 /** Removes some of the images before a position. Returns that of the oldest that is left. */
@@ -77,7 +76,7 @@ export function trimBeforeImages(
     const entry = transaction.value(key);
     // A dry run may have missed it.
     if (entry !== undefined) {
-      transaction.delete(imageKeyOf(tableId, decodeEntry(entry).suffix, positionOfKey(key)), false);
+      transaction.delete(imageKeyOf(tableId, decodeEntry(entry).suffix, positionOfKey(key)));
     }
   });
 }

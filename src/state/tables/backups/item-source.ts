@@ -2,7 +2,7 @@
 // without the prefix of its table, which is the same in the table, its backups and their restores.
 
 import { concatBytes, partOf } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { rangeOfPrefix } from "../items/records.ts";
 
 export interface SuffixPage {

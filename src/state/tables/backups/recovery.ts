@@ -1,7 +1,7 @@
 // Point-in-time recovery: its settings, the times that a table can be restored to, and how long the
 // table keeps its history.
 
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { findTableById, putTable } from "../catalog/catalog.ts";
 import {
   comparePositions,
@@ -127,7 +127,7 @@ export function enableRecovery(
 
 /** Also for a table that was deleted. Restores that have begun go on. */
 export function endRecovery(transaction: TableTransaction, tableId: number, now: Now): void {
-  if (transaction.delete(recordKey("recovery", [tableId]), false).deleted > 0) {
+  if (transaction.delete(recordKey("recovery", [tableId]))) {
     reviewHistory(transaction, tableId, now);
   }
 }

@@ -1,6 +1,6 @@
 // Finds the table or backup that a request names, and tells how much a copy of it will take.
 
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { findTable } from "../catalog/catalog.ts";
 import { allIndexesOf, type IndexDefinition, type TableSchema } from "../catalog/schema.ts";
 import { reportTable } from "../catalog/table-report.ts";

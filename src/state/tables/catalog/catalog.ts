@@ -6,14 +6,14 @@ import {
   equalBytes,
   fromUtf8,
   fromUtf8Exactly,
-  noLease,
   partOf,
   readU32,
   successor,
   utf8,
   writeU32,
 } from "../../../base/index.ts";
-import type { DataReader, KeyRange } from "../../mvcc/contract.ts";
+import type { KeyRange } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { idBytes, kindBytes, rangeOfPrefix, recordKey } from "../items/records.ts";
 import type { TableTransaction } from "../maintenance/job.ts";
 import { resourceNotFound, TableError } from "../table-error.ts";
@@ -109,14 +109,14 @@ export function countTables(reader: DataReader): number {
 
 export function putTable(transaction: TableTransaction, table: TableSchema): void {
   const { id, name } = table;
-  if (transaction.put(schemaKey(name), utf8(JSON.stringify(table)), noLease) === undefined) {
-    transaction.put(recordKey("tableName", [id]), utf8(name), noLease);
+  if (transaction.put(schemaKey(name), utf8(JSON.stringify(table)))) {
+    transaction.put(recordKey("tableName", [id]), utf8(name));
   }
 }
 
 export function removeTable(transaction: TableTransaction, { id, name }: TableSchema): void {
-  transaction.delete(schemaKey(name), false);
-  transaction.delete(recordKey("tableName", [id]), false);
+  transaction.delete(schemaKey(name));
+  transaction.delete(recordKey("tableName", [id]));
 }
 
 /** For a table, an index or whatever else has records of its own. It is never 0. */
@@ -126,7 +126,7 @@ export function nextId(transaction: TableTransaction): number {
   assert(id + 1 < 2 ** (8 * idBytes), "the ids of tables are used up");
   const record = new Uint8Array(idBytes);
   writeU32(record, 0, id + 1);
-  transaction.put(nextIdKey, record, noLease);
+  transaction.put(nextIdKey, record);
   return id;
 }
 

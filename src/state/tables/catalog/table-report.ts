@@ -1,6 +1,6 @@
 // What a description of a table needs from the store, as of one moment.
 
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { type Counts, readCounts } from "../items/counts.ts";
 import { allIndexesOf, statusOf, type TableSchema, type TableStatus } from "./schema.ts";
 

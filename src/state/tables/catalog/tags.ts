@@ -1,7 +1,7 @@
 // The tags of a table. They are a record of their own, which requests for items never read.
 
-import { fromUtf8Exactly, noLease, utf8 } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import { fromUtf8Exactly, utf8 } from "../../../base/index.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { recordKey } from "../items/records.ts";
 import type { TableTransaction } from "../maintenance/job.ts";
 import { TableError, validationError } from "../table-error.ts";
@@ -45,8 +45,8 @@ export function changeTags(
   checkTagCount(tags.size);
   const key = recordKey("tags", [tableId]);
   if (tags.size === 0) {
-    transaction.delete(key, false);
+    transaction.delete(key);
   } else {
-    transaction.put(key, utf8(JSON.stringify([...tags])), noLease);
+    transaction.put(key, utf8(JSON.stringify([...tags])));
   }
 }

@@ -3,15 +3,8 @@
 //
 // Each entry lies under the log's prefix and its position. The prefix itself holds the bounds.
 
-import {
-  concatBytes,
-  noLease,
-  readU64,
-  readVarints,
-  varints,
-  writeU64,
-} from "../../../base/index.ts";
-import type { DataReader, ValueRow } from "../../mvcc/contract.ts";
+import { concatBytes, readU64, readVarints, varints, writeU64 } from "../../../base/index.ts";
+import type { DataReader, ValueRow } from "../../records/contract.ts";
 import { rangeOfPrefix } from "../items/records.ts";
 import { stepRecordsMax, type TableTransaction } from "../maintenance/job.ts";
 
@@ -87,7 +80,7 @@ export class ChangeLog {
 
   #putBounds(transaction: TableTransaction, horizon: Position, end: Position): void {
     const record = varints(end.timeMs, end.sequence, horizon.timeMs, horizon.sequence);
-    transaction.put(this.#prefix, record, noLease);
+    transaction.put(this.#prefix, record);
   }
 
   #keyOf(position: Position): Uint8Array {
@@ -103,7 +96,7 @@ export class ChangeLog {
   append(transaction: TableTransaction, value: Uint8Array, timeMs: number): Position {
     const { horizon, end } = this.bounds(transaction);
     const position = { timeMs: Math.max(timeMs, end.timeMs), sequence: end.sequence };
-    transaction.put(this.#keyOf(position), value, noLease);
+    transaction.put(this.#keyOf(position), value);
     this.#putBounds(transaction, horizon, positionAfter(position));
     return position;
   }
@@ -136,7 +129,7 @@ export class ChangeLog {
       .filter((key) => comparePositions(positionOfKey(key), before) < 0);
     for (const key of due) {
       onRemove?.(key);
-      transaction.delete(key, false);
+      transaction.delete(key);
     }
     const last = due.at(-1);
     if (last !== undefined) {
@@ -148,7 +141,7 @@ export class ChangeLog {
 
   /** Of a log without entries. */
   remove(transaction: TableTransaction): void {
-    transaction.delete(this.#prefix, false);
+    transaction.delete(this.#prefix);
   }
 }
 

@@ -1,8 +1,8 @@
 // Keeps the descriptions of streams or of backups. Both belong to the name of a table, not to its
 // id: they outlive the table, and ARNs and permissions go by the name.
 
-import { compareBytes, fromUtf8Exactly, noLease, successor, utf8 } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import { compareBytes, fromUtf8Exactly, successor, utf8 } from "../../../base/index.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { rangeOfPrefix, recordKey, type RecordKind } from "../items/records.ts";
 import type { TableTransaction } from "../maintenance/job.ts";
 
@@ -14,7 +14,7 @@ export function readJson<T>(record: Uint8Array): T {
 }
 
 export function putJson(transaction: TableTransaction, key: Uint8Array, value: object): void {
-  transaction.put(key, utf8(JSON.stringify(value)), noLease);
+  transaction.put(key, utf8(JSON.stringify(value)));
 }
 
 export class TableResources<Name extends { readonly tableName: string }, Resource extends Name> {
@@ -41,7 +41,7 @@ export class TableResources<Name extends { readonly tableName: string }, Resourc
   }
 
   remove(transaction: TableTransaction, name: Name): void {
-    transaction.delete(this.#keyOf(name), false);
+    transaction.delete(this.#keyOf(name));
   }
 
   /** The first ones behind `after`, of one table name or of all. */

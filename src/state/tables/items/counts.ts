@@ -1,6 +1,6 @@
 // How many items a table or an index has, and their size. Every write keeps both exact.
 
-import { noLease, readVarints, varints } from "../../../base/index.ts";
+import { readVarints, varints } from "../../../base/index.ts";
 import type { DataReader, DataWriter } from "../../keyspace/index.ts";
 import type { StoredItem } from "../values/index.ts";
 import { recordKey } from "./records.ts";
@@ -19,11 +19,11 @@ export interface CountedRecord {
   readonly value: Pick<StoredItem, "record" | "sizeBytes">;
 }
 
-/** The store adds about this to a record, whose key it has in its index and in its history. */
-const recordOverheadBytes = 96;
+/** The store adds this to a record with a short key. */
+const recordOverheadBytes = 13;
 
 function storedBytesOf(counted: CountedRecord | undefined): number {
-  return counted ? 2 * counted.key.length + counted.value.record.length + recordOverheadBytes : 0;
+  return counted ? counted.key.length + counted.value.record.length + recordOverheadBytes : 0;
 }
 
 /** Without `indexId` it is that of the table itself. */
@@ -76,7 +76,7 @@ export class CountChanges {
           old.sizeBytes + sizeBytes,
           old.storedBytes + storedBytes,
         );
-        transaction.put(countsKeyOf(tableId, indexId), record, noLease);
+        transaction.put(countsKeyOf(tableId, indexId), record);
       }
     }
     this.#byId.clear();

@@ -1,7 +1,7 @@
 // The one path by which items are written. With an item it changes its index entries, its expiry,
 // the counts and the records of changes, so none of them is ever behind the table.
 
-import { emptyBytes, equalBytes, noLease } from "../../../base/index.ts";
+import { emptyBytes, equalBytes } from "../../../base/index.ts";
 import { allIndexesOf, type Index, type TableSchema } from "../catalog/schema.ts";
 import type { ItemChange } from "../changes/item-change.ts";
 import { recordChange, recordsChanges } from "../changes/record-change.ts";
@@ -49,7 +49,7 @@ export class ItemWriter {
       return { tableUnits, indexes: noIndexCosts };
     }
     if (after === undefined) {
-      this.#transaction.delete(key, false);
+      this.#transaction.delete(key);
     } else {
       this.#put(key, after.record);
     }
@@ -92,7 +92,7 @@ export class ItemWriter {
   /** Returns whether there was such a record. */
   #put(key: Uint8Array, record: Uint8Array): boolean {
     this.expend(record.length);
-    return this.#transaction.put(key, record, noLease) !== undefined;
+    return !this.#transaction.put(key, record);
   }
 
   #updateIndexes(table: TableSchema, { key, before, after }: ItemChange): IndexCost[] {
@@ -121,7 +121,7 @@ export class ItemWriter {
   #replaceEntry(table: TableSchema, index: Index, old?: IndexEntry, next?: IndexEntry): void {
     let wasThere = next !== undefined && this.#put(next.key, next.value.record);
     if (old !== undefined && (next === undefined || !equalBytes(old.key, next.key))) {
-      wasThere = this.#transaction.delete(old.key, false).deleted > 0;
+      wasThere = this.#transaction.delete(old.key);
     }
     this.#counts.replace(table.id, index.id, wasThere ? old : undefined, next);
   }
@@ -142,7 +142,7 @@ export class ItemWriter {
     }
     const prefix = expiryPrefixOf(table.id, table.timeToLive.id);
     if (oldMs !== undefined) {
-      this.#transaction.delete(expiryKeyOf(prefix, oldMs, key), false);
+      this.#transaction.delete(expiryKeyOf(prefix, oldMs, key));
     }
     if (nextMs !== undefined) {
       this.#put(expiryKeyOf(prefix, nextMs, key), emptyBytes);

@@ -1,15 +1,7 @@
 // The idempotency tokens of transactions. They are replicated, so a transaction that is repeated
 // through another member, or after a change of the leader, takes effect once.
 
-import {
-  concatBytes,
-  emptyBytes,
-  equalBytes,
-  noLease,
-  partOf,
-  readU64,
-  utf8,
-} from "../../../base/index.ts";
+import { concatBytes, emptyBytes, equalBytes, partOf, readU64, utf8 } from "../../../base/index.ts";
 import { scheduleJob } from "../maintenance/job-queue.ts";
 import { type JobStep, stepRecordsMax, type TableTransaction } from "../maintenance/job.ts";
 import { TableError } from "../table-error.ts";
@@ -49,8 +41,8 @@ export function useToken(
   const token = utf8(text);
   const expiryMs = nowMs + tokenLifetimeMs;
   const expiry = encodeTime(expiryMs);
-  transaction.put(recordKey("token", [], [token]), concatBytes([expiry, utf8(digest)]), noLease);
-  transaction.put(recordKey("tokenExpiry", [], [expiry, token]), emptyBytes, noLease);
+  transaction.put(recordKey("token", [], [token]), concatBytes([expiry, utf8(digest)]));
+  transaction.put(recordKey("tokenExpiry", [], [expiry, token]), emptyBytes);
   scheduleJob(transaction, "expireTokens", 0, expiryMs + sweepIntervalMs);
 }
 
@@ -66,9 +58,9 @@ export const expireTokens: JobStep = (transaction, _job, { clockMs }) => {
     const record = transaction.value(tokenKey);
     // It may have been used anew since it expired.
     if (record !== undefined && readU64(record, 0) === expiryMs) {
-      transaction.delete(tokenKey, false);
+      transaction.delete(tokenKey);
     }
-    transaction.delete(key, false);
+    transaction.delete(key);
   }
   return keys.length < stepRecordsMax ? undefined : { dueMs: clockMs };
 };

@@ -40,7 +40,7 @@ export const dropRecords: JobStep = (transaction, job, { clockMs }) => {
     const { start, end } = rangeOfPrefix(recordKey(kind, ids));
     const count = transaction.count(start, end);
     const keys = transaction.keys(start, end, left, false, stepBytesMax);
-    keys.forEach((key) => transaction.delete(key, false));
+    keys.forEach((key) => transaction.delete(key));
     left -= keys.length;
     if (keys.length < count || left === 0) {
       return { dueMs: clockMs, state };

@@ -34,7 +34,7 @@ export const expireItems: JobStep = (transaction, { id }, now) => {
     }
     const before = now.unixMs - unixMs > overdueMsMax ? undefined : readItemAt(transaction, key);
     if (before === undefined) {
-      transaction.delete(record, false);
+      transaction.delete(record);
     } else {
       writer.write(table, { key, before, after: undefined, isExpiry: true });
       bytes += before.record.length;

@@ -1,7 +1,7 @@
 // Takes as many items of a table as one step of a job may.
 
 import { successor } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import type { TableSchema } from "../catalog/schema.ts";
 import { type Counts, readCounts } from "../items/counts.ts";
 import { prefixOf } from "../items/keys.ts";

@@ -10,13 +10,12 @@ import {
   concatBytes,
   emptyBytes,
   fromUtf8Exactly,
-  noLease,
   partOf,
   readU32,
   readU64,
   utf8,
 } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import {
   encodeTime,
   idBytes,
@@ -73,10 +72,10 @@ function putJob(
     state === undefined ? oldState : utf8(JSON.stringify(state)),
   ]);
   if (old !== undefined) {
-    transaction.delete(queueKey(kind, id, old), false);
+    transaction.delete(queueKey(kind, id, old));
   }
-  transaction.put(jobKey(kind, id), record, noLease);
-  transaction.put(queueKey(kind, id, record), emptyBytes, noLease);
+  transaction.put(jobKey(kind, id), record);
+  transaction.put(queueKey(kind, id, record), emptyBytes);
 }
 
 /**
@@ -100,8 +99,8 @@ export function cancelJob(transaction: TableTransaction, kind: JobKind, id: numb
   const key = jobKey(kind, id);
   const old = transaction.value(key);
   if (old !== undefined) {
-    transaction.delete(queueKey(kind, id, old), false);
-    transaction.delete(key, false);
+    transaction.delete(queueKey(kind, id, old));
+    transaction.delete(key);
   }
 }
 

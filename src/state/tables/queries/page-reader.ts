@@ -2,7 +2,7 @@
 // parsed only for a filter or a projection; otherwise the page has its stored bytes.
 
 import { assert, successor, utf8 } from "../../../base/index.ts";
-import type { DataReader, ReadSteps, ValueRow } from "../../mvcc/contract.ts";
+import type { DataReader, ReadSteps, ValueRow } from "../../records/contract.ts";
 import {
   evaluateCondition,
   passesOfCondition,

@@ -2,7 +2,7 @@
 // and reads their items from the table.
 
 import { assert, copyOfPart } from "../../../base/index.ts";
-import type { PinnedReader, ReadSteps, RowVisitor } from "../../mvcc/contract.ts";
+import type { PinnedReader, ReadSteps, RowVisitor } from "../../records/contract.ts";
 import { evaluateCondition, project } from "../expressions/index.ts";
 import { keyNamesOf, prefixOf, readItemAt } from "../items/index.ts";
 import type { Item, StoredItem } from "../values/index.ts";

@@ -4,7 +4,7 @@
 // then these two and the old image as JSON, which replies take as it is.
 
 import { ByteReader, concatBytes, emptyBytes, utf8, varints } from "../../../base/index.ts";
-import type { DataReader } from "../../mvcc/contract.ts";
+import type { DataReader } from "../../records/contract.ts";
 import { keyAttributesOf, type TableSchema, type TableStream } from "../catalog/schema.ts";
 import { ChangeLog, type Position, positionOfKey } from "../changes/change-log.ts";
 import type { ItemChange } from "../changes/item-change.ts";

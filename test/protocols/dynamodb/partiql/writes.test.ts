@@ -71,7 +71,7 @@ it("does not act on a table that was made anew after the statement was compiled"
       putTable(transaction, table);
       const executor = new WriteExecutor(transaction, { clockMs: 0, unixMs: 0 });
       return executor.execute({ kind: "single", actions: [action] });
-    }).value;
+    });
   // The item fits it, but the condition that `pk` is absent would not keep it from replacing one.
   const reborn: TableSchema = { ...old, id: 2, partitionKey: [{ name: "code", type: "S" }] };
   expect(outcomeOn(old)).toHaveLength(1);

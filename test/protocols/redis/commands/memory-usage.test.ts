@@ -76,7 +76,7 @@ it("leaves out the parts of a string that were never written", async () => {
 it("refuses wrong options, and does not count as a use of the key", async () => {
   const client = await connect();
   await client.send("SET k value");
-  expect(await client.send("MEMORY USAGE k")).toBe(118);
+  expect(await client.send("MEMORY USAGE k")).toBe(30);
   expect(await client.send("MEMORY USAGE missing")).toBe(null);
   expect(await client.send("INFO stats")).toContain("keyspace_hits:0\r\n");
   for (const options of ["SAMPLES", "SAMPLES -1", "COUNT 5"]) {

@@ -11,9 +11,10 @@ import {
   RecordingTransaction,
   tryOut,
 } from "../../../../src/state/apply/recording-transaction.ts";
-import { MissingRecords } from "../../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 import { CommandWorld } from "../support/command-world.ts";
+import { Misses } from "../../../../src/state/apply/misses.ts";
 
 const members = 200;
 
@@ -27,14 +28,14 @@ it("dry-runs what a command stores from large collections", () => {
       value: (key) => inner.value(key),
       presence: (key) => inner.presence(key),
       isUnchangedSince: (...query) => inner.isUnchangedSince(...query),
-      meta: (key) => inner.meta(key),
+      revisionOf: (key) => inner.revisionOf(key),
       count: (...range) => inner.count(...range),
       search: (query) => inner.search(query),
       keyAt: (...query) => inner.keyAt(...query),
       rows: (...query) => inner.rows(...query),
       keys: (...query) => inner.keys(...query),
-      put: () => writes++,
-      delete: () => ({ deleted: 0 }),
+      put: () => ++writes > 0,
+      delete: () => false,
     };
     const args = ["target", "1", "zset"].map(utf8);
     const command = { databaseIndex: 0, name: "zunionstore", args, ticket: undefined };
@@ -45,7 +46,6 @@ it("dry-runs what a command stores from large collections", () => {
 });
 
 it("does not have gigabytes loaded for a script that will be refused", () => {
-  const { store } = new CommandWorld();
   const sizeBytes = 1024 * 1024;
   const onDisk = {
     value: () => undefined,
@@ -54,11 +54,12 @@ it("does not have gigabytes loaded for a script that will be refused", () => {
       throw new MissingRecords([copyBytes(key)], false, sizeBytes);
     },
   };
-  const trial = new RecordingTransaction(store, onDisk as never, dataDryRunLimits);
+  const misses = new Misses(dataDryRunLimits);
+  const trial = new RecordingTransaction(onDisk as never, misses);
   const args = ["for i = 1, 5000 do redis.call('get', i) end", "0"].map(utf8);
   const request = RedisTransaction.create({
     commands: [{ databaseIndex: 0, name: "eval_ro", args }],
   });
   tryOut(() => tryOnData(redisTransaction, trial, request));
-  expect(trial.missing.length).toBe(dataDryRunLimits.missingBytesMax / sizeBytes + 1);
+  expect(misses.keys.length).toBe(dataDryRunLimits.missingBytesMax / sizeBytes + 1);
 });

@@ -29,10 +29,7 @@ beforeAll(() => {
     replica.apply(line.split(" "));
   }
   replica.pass(1_000);
-  replica.disk.store.writeBack();
-  while (!replica.disk.store.isWrittenBack) {
-    replica.disk.checkpoint();
-  }
+  replica.disk.checkpoint();
 });
 
 /** Leaves the replica as it was. */

@@ -42,7 +42,7 @@ class Counting {
       value: (key) => count(inner.value(key)),
       presence: (key) => count(inner.presence(key)),
       isUnchangedSince: (key, revision) => count(inner.isUnchangedSince(key, revision)),
-      meta: (key) => count(inner.meta(key)),
+      revisionOf: (key) => count(inner.revisionOf(key)),
       count: (start, end) => (start === spending ? 0 : count(inner.count(start, end))),
       keyAt: (start, end, rank) => count(inner.keyAt(start, end, rank)),
       rows: (...query) => list("rows", ...query),
@@ -51,8 +51,8 @@ class Counting {
         const result = inner.search(query);
         return count(result, result.rowCount);
       },
-      put: (key, value, lease) => count(inner.put(key, value, lease)),
-      delete: (key, wantPrevious) => count(inner.delete(key, wantPrevious)),
+      put: (key, value) => count(inner.put(key, value)),
+      delete: (key, isWatchable) => count(inner.delete(key, isWatchable)),
       visit: (start, end, limit, isReverse, wantsValues, visitor) =>
         inner.visit?.(start, end, limit, isReverse, wantsValues, (...row) => {
           count(visitor(...row));
@@ -67,14 +67,14 @@ function earlier(guard: GuardedTransaction): DataTransaction {
     value: (key) => guard.value(key),
     presence: (key) => guard.presence(key),
     isUnchangedSince: (key, revision) => guard.isUnchangedSince(key, revision),
-    meta: (key) => guard.meta(key),
+    revisionOf: (key) => guard.revisionOf(key),
     count: (start, end) => guard.count(start, end),
     keyAt: (start, end, rank) => guard.keyAt(start, end, rank),
     rows: (start, end, limit, isReverse) => guard.rows(start, end, limit, isReverse),
     keys: (...query) => guard.keys(...query),
     search: (query) => guard.search(query),
-    put: (key, value, lease) => guard.put(key, value, lease),
-    delete: (key, wantPrevious) => guard.delete(key, wantPrevious),
+    put: (key, value) => guard.put(key, value),
+    delete: (key, isWatchable) => guard.delete(key, isWatchable),
   };
 }
 

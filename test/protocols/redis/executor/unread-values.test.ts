@@ -43,7 +43,7 @@ function workOf(world: CommandWorld, line: string, isEarlier: boolean): Work {
     const guard = new GuardedTransaction({
       ...{ value, presence },
       isUnchangedSince: (...query) => inner.isUnchangedSince(...query),
-      meta: (key) => inner.meta(key),
+      revisionOf: (key) => inner.revisionOf(key),
       count: (...range) => inner.count(...range),
       search: (query) => inner.search(query),
       keyAt: (...query) => inner.keyAt(...query),

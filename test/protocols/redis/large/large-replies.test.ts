@@ -8,7 +8,7 @@ import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import { BulkStrings } from "../../../../src/protocols/redis/resp/bulk-strings.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { ReplyWriter } from "../../../../src/protocols/redis/resp/reply-writer.ts";
-import { type DataReader, KeySpace } from "../../../../src/state/keyspace/index.ts";
+import { KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld, plain, type Plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
 
@@ -64,7 +64,7 @@ it.each(lines)("%s", (line) => {
   const world = worldOf();
   const reply = world.reply(line);
   // A transaction has no such way.
-  const reader = Object.create(world.store, { visit: { value: undefined } }) as DataReader;
+  const reader = Object.defineProperty(world.store.pin(), "visit", { value: undefined });
   const execution = new Execution(new KeySpace(reader), world.nowMs, 1, scriptRuntime);
   const { name, args } = commandOf(line);
   const listed = execution.run(0, name, args);

@@ -13,11 +13,11 @@ import { readRecordsMax } from "../../../../src/state/apply/guarded-transaction.
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import { RecordingTransaction, tryOut } from "../../../../src/state/apply/recording-transaction.ts";
 import { Work } from "../../../../src/state/keyspace/index.ts";
-import { dataRecords, type StoreConfig } from "../../../../src/state/mvcc/index.ts";
 import { DataMaintenance, RedisTransaction } from "../../../../src/wire/index.ts";
-import { ColdStore } from "../../../state/mvcc/support/cold-store.ts";
 import type { CommandLine } from "../compare/connection.ts";
 import { textOf } from "../support/reply-text.ts";
+import type { RecordStoreConfig } from "../../../../src/state/records/index.ts";
+import { ColdData } from "../../../state/apply/cold-data.ts";
 
 export interface Cost {
   readonly steps: number;
@@ -32,26 +32,23 @@ export interface Applied extends Cost {
 const sink = { fault: (error: unknown) => expect.unreachable((error as Error).stack) };
 
 export class Replica {
-  readonly disk: ColdStore;
+  readonly disk: ColdData;
   /** Loads what a command misses while it runs. Else the command is taken back and repeated. */
   isLoadingAtOnce = false;
   level: number = newestFeatureLevel;
   readonly #operation = redisTransactionWith(scriptRuntimeWith(new LuaEngine()));
   #clockMs = 1_700_000_000_000;
 
-  constructor(config: Partial<StoreConfig> = {}) {
-    this.disk = new ColdStore({ ...config, records: dataRecords });
+  /** `storeLevel` is as in `ColdData`. */
+  constructor(config: Partial<RecordStoreConfig> = {}, storeLevel?: number) {
+    this.disk = new ColdData(config, storeLevel);
     this.pass(0);
   }
 
   /** What members compare. */
   get hash(): number {
     const { store } = this.disk;
-    const walk = store.beginHash(store.revision);
-    while (this.disk.attempt(() => walk.step())) {
-      store.trim();
-    }
-    return walk.hash;
+    return store.records.digestAt(store.revision) as number;
   }
 
   /** `bound` stands in for the usual ones, as if a script had used up the rest. */
@@ -99,11 +96,11 @@ export class Replica {
   /** As a member does to learn what it should load. */
   tryOut(line: CommandLine): void {
     const { store } = this.disk;
-    const trial = new RecordingTransaction(store, store);
+    const trial = new RecordingTransaction(store);
     tryOut(() => tryOnData(this.#operation, trial, requestOf(line)));
   }
 
-  /** Moves the clock, removes some of what has expired or was dropped, and begins a compaction. */
+  /** Moves the clock, removes some of what has expired or was dropped. */
   pass(milliseconds: number): void {
     this.#clockMs += milliseconds;
     const work = { term: 1, clockMs: this.#clockMs, expiredMax: 3, sweptMax: 200, compact: true };
@@ -114,10 +111,8 @@ export class Replica {
   }
 
   #loading<T>(run: () => T): T {
-    const { store, engine } = this.disk;
-    return this.isLoadingAtOnce
-      ? store.withSource(({ keys }) => keys.map((key) => ({ key, value: engine.get(key) })), run)
-      : this.disk.attempt(run);
+    const { store, source } = this.disk;
+    return this.isLoadingAtOnce ? store.withSource(source, run) : this.disk.attempt(run);
   }
 }
 

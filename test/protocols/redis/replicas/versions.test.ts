@@ -53,7 +53,7 @@ function outcomeOf(replica: Replica, line: CommandLine): string {
   const { store } = replica.disk;
   const revision = (store.revision + 1) as Revision;
   const { steps, records, reply } = replica.apply(line);
-  const [commit] = store.events(revision, revision, Number.MAX_SAFE_INTEGER);
+  const [commit] = store.history?.events(revision, revision, Number.MAX_SAFE_INTEGER) ?? [];
   const checksum = (commit?.events ?? []).reduce(
     (sum, { message }) => crc32(message, sum),
     crc32(reply),
@@ -70,14 +70,11 @@ it("has a line for every command", () => {
 });
 
 it("executes commands as release 0.2 does at its feature level", async () => {
-  const replica = new Replica();
+  const replica = new Replica({}, release02Level);
   replica.isLoadingAtOnce = true;
   replica.level = release02Level;
   preparations.forEach((line) => replica.apply(line));
-  replica.disk.store.writeBack();
-  while (!replica.disk.store.isWrittenBack) {
-    replica.disk.checkpoint();
-  }
+  replica.disk.checkpoint();
   const lines = texts.map((text) => {
     let line = text;
     for (const level of levels) {

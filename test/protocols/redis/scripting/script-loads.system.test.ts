@@ -85,8 +85,8 @@ it.each([
     }
     return calls;
   };
-  const coldCalls = world.store.transact(countCalls).value;
+  const coldCalls = world.store.transact(countCalls);
   expect(coldCalls).toBeGreaterThan(callsMin);
   expect(coldCalls).toBeLessThan(callsMax);
-  expect(world.store.transact(countCalls).value).toBe(coldCalls);
+  expect(world.store.transact(countCalls)).toBe(coldCalls);
 });

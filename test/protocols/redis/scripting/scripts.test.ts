@@ -7,7 +7,7 @@ import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import type { DataTransaction, OperationParts } from "../../../../src/state/apply/operation.ts";
 import { RecordingTransaction } from "../../../../src/state/apply/recording-transaction.ts";
 import { scriptDatabase, Work } from "../../../../src/state/keyspace/index.ts";
-import { MissingRecords } from "../../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 import { CommandWorld, plain, type Plain } from "../support/command-world.ts";
 import { RedisCluster } from "../support/redis-cluster.ts";
@@ -387,14 +387,14 @@ it("runs a script as it is after a dry run that missed its text", () => {
   const sha1 = engine.sha1Of(utf8("return 7"));
 
   const other = new LuaEngine();
-  const cold = Object.assign(Object.create(store) as typeof store, {
+  const cold = Object.assign(store.pin(), {
     value: () => {
       throw new MissingRecords([emptyBytes]);
     },
   });
-  const trial = new RecordingTransaction(cold, cold);
+  const trial = new RecordingTransaction(cold);
   expect(execute(other, trial, "evalsha", sha1)).toEqual([expect.any(ErrorReply)]);
-  const { value } = store.transact((transaction) => execute(other, transaction, "evalsha", sha1));
+  const value = store.transact((transaction) => execute(other, transaction, "evalsha", sha1));
   expect(value).toEqual([7]);
 });
 

@@ -12,7 +12,6 @@ import { Transactions } from "../../../../src/protocols/redis/executor/transacti
 import { DatabaseSwaps } from "../../../../src/protocols/redis/session/database-swaps.ts";
 import { type EmbeddedNode, startNode } from "../../../../src/server/start-node.ts";
 import { KeySpace } from "../../../../src/state/keyspace/index.ts";
-import { Compactor } from "../../../../src/state/mvcc/compaction/compaction.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld } from "../support/command-world.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
@@ -76,22 +75,18 @@ function delayExec(meanwhile: () => Promise<unknown>): void {
   });
 }
 
-async function writeUntilCompaction(): Promise<void> {
-  using compaction = vi.spyOn(Compactor.prototype, "begin");
-  while (compaction.mock.calls.length === 0) {
-    await other.send(["SET", "large", "x".repeat(1_000_000)]);
-  }
-}
+/** More than the store has buckets for deleted keys. They were all written before. */
+const otherKeys = Array.from({ length: 20_000 }, (_, at) => `other:${at}`);
 
 test.each([
   [[], ["OK"]],
   [["SET lock 1", "DEL lock"], null],
   [["SET present 2"], null],
-])("a compaction that overtakes EXEC is no change, and hides none: %j", async (lines, reply) => {
-  await other.send("SET present 1");
+])("deletions that overtake EXEC are no change, and hide none: %j", async (lines, reply) => {
+  await other.send(["MSET", "present", "1", ...otherKeys.flatMap((key) => [key, "1"])]);
   delayExec(async () => {
     await Promise.all(lines.map((line) => other.send(line)));
-    await writeUntilCompaction();
+    await other.send(["DEL", ...otherKeys]);
   });
   expect(await execAfter("lock present")).toEqual(reply);
 });

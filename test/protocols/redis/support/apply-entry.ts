@@ -6,11 +6,11 @@ import { redisTransactionWith } from "../../../../src/protocols/redis/commands/e
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { transactInParts } from "../../../../src/state/apply/data-operation.ts";
-import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
+import type { DataStore } from "../../../../src/state/records/contract.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 
 export function apply(
-  { store }: { readonly store: ValueStore },
+  { store }: { readonly store: DataStore },
   given: Partial<RedisTransaction>,
   featureLevel: number = newestFeatureLevel,
 ): { replies: readonly Reply[]; next: number | undefined } {

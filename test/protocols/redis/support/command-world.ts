@@ -22,9 +22,8 @@ import {
   VerbatimReply,
 } from "../../../../src/protocols/redis/resp/reply.ts";
 import { Abort, KeySpace, moveClock } from "../../../../src/state/keyspace/index.ts";
-import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
-import { dataRecords, Recovery, storeConfigDefault } from "../../../../src/state/mvcc/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
+import { RecordStore } from "../../../../src/state/records/index.ts";
 
 export type Plain = string | number | bigint | null | Plain[];
 
@@ -52,10 +51,7 @@ export function plain(reply: Reply): Plain {
 }
 
 export class CommandWorld {
-  readonly store: ValueStore = new Recovery(
-    { ...storeConfigDefault, records: dataRecords },
-    undefined,
-  ).finish();
+  readonly store: RecordStore = new RecordStore();
   /** The clock of the state. */
   nowMs = 1_700_000_000_000;
   /** Of the last command, without those for keys that it has made. */
@@ -104,7 +100,7 @@ export class CommandWorld {
         this.#shared.flush();
         this.#shared = undefined;
       }
-    }).value;
+    });
   }
 
   /** What a transaction does for clients that wait. */
@@ -121,7 +117,7 @@ export class CommandWorld {
       keySpace.flush();
       this.events = execution.events;
       return { replies, queueChanges };
-    }).value;
+    });
   }
 
   execute(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {

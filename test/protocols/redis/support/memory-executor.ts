@@ -38,6 +38,7 @@ import {
 } from "../../../../src/state/keyspace/index.ts";
 import type { RedisPlace, RedisTransaction } from "../../../../src/wire/index.ts";
 import { CommandWorld } from "./command-world.ts";
+import { newestFeatureLevel } from "../../../../src/base/index.ts";
 
 export class MemoryExecutor
   implements Executor, CommandRunner, TransactionRunner, ChangeFeed, KeyspaceInfo, WaitQueueLog
@@ -121,7 +122,12 @@ export class MemoryExecutor
     key: Uint8Array,
     samples: number,
   ): Promise<number | null> {
-    return usageOf(new KeySpace(this.world.store).database(databaseIndex), key, samples);
+    return usageOf(
+      new KeySpace(this.world.store).database(databaseIndex),
+      key,
+      samples,
+      newestFeatureLevel,
+    );
   }
 
   async expiringKeys(): Promise<ReadonlyMap<number, ExpiringKeys>> {

@@ -3,7 +3,8 @@
 
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { emptyBytes, fromUtf8, noLease, SeededRng, utf8 } from "../../../../src/base/index.ts";
-import type { StoreReader, ValueReader } from "../../../../src/state/mvcc/contract.ts";
+import type { StoreReader } from "../../../../src/state/mvcc/contract.ts";
+import type { DataReader } from "../../../../src/state/records/contract.ts";
 import { dataRecords, mainRecords } from "../../../../src/state/mvcc/index.ts";
 import { Page } from "../../../../src/state/mvcc/tree/page.ts";
 import { KeyValue } from "../../../../src/wire/index.ts";
@@ -14,7 +15,7 @@ const seed = chosenSeed();
 
 class Refused extends Error {}
 
-type Read = (reader: StoreReader & ValueReader, key: Uint8Array) => Uint8Array | undefined;
+type Read = (reader: StoreReader & DataReader, key: Uint8Array) => Uint8Array | undefined;
 
 const asValue: Read = (reader, key) => reader.value(key);
 const asRange: Read = (reader, key) => {

@@ -2,7 +2,7 @@
 
 import { toLeaseId, utf8 } from "../../../../src/base/index.ts";
 import type { LeaseId, Revision, SeededRng } from "../../../../src/base/index.ts";
-import { numberMark } from "../../../../src/state/mvcc/contract.ts";
+import { numberMark } from "../../../../src/state/records/index.ts";
 import type { KeyRange, RangeQuery } from "../../../../src/state/mvcc/contract.ts";
 import type { Model } from "../model.ts";
 

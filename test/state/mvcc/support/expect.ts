@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import type { Revision } from "../../../../src/base/index.ts";
-import { MissingRecords } from "../../../../src/state/mvcc/contract.ts";
+import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import type { Commit, RangeQuery, Store } from "../../../../src/state/mvcc/contract.ts";
 import { everything, plainQuery } from "./cold-store.ts";
 import { encodeHashed, encodePair } from "./encode.ts";

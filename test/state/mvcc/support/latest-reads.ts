@@ -9,13 +9,9 @@ import {
   readU64,
 } from "../../../../src/base/index.ts";
 import type { LeaseId, Revision, SeededRng } from "../../../../src/base/index.ts";
-import {
-  numberMark,
-  type Presence,
-  type SearchQuery,
-  type StoreReader,
-  type ValueReader,
-} from "../../../../src/state/mvcc/contract.ts";
+import type { StoreReader } from "../../../../src/state/mvcc/contract.ts";
+import type { Presence, SearchQuery, DataReader } from "../../../../src/state/records/contract.ts";
+import { numberMark } from "../../../../src/state/records/index.ts";
 import { plainQuery } from "./cold-store.ts";
 import type { Model, ModelEvent } from "../model.ts";
 
@@ -30,7 +26,7 @@ export function pairsAt(
 
 /** `attempt` runs its argument until nothing is missing. Returns what `presence` has told. */
 export function readLatest(
-  store: ValueReader,
+  store: DataReader,
   model: Model,
   bounds: readonly [Uint8Array, Uint8Array],
   chance: SeededRng,
@@ -73,7 +69,7 @@ export function readLatest(
 
 /** Several times, since the first ones leave hashes. `draw` chooses the value and the bounds. */
 function searchRows(
-  store: ValueReader,
+  store: DataReader,
   range: Pick<SearchQuery, "start" | "end" | "isReverse">,
   pairs: readonly ModelEvent[],
   draw: number,

@@ -3,12 +3,12 @@
 import { strict as assert } from "node:assert";
 import { bytesToHex as hex, compareBytes, emptyBytes } from "../../../../src/base/index.ts";
 import type { SeededRng } from "../../../../src/base/index.ts";
+import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
 import type {
   PinnedReader,
   ReadSteps,
   RowVisitor,
-  ValueStore,
-} from "../../../../src/state/mvcc/contract.ts";
+} from "../../../../src/state/records/contract.ts";
 import type { Draw } from "./draw.ts";
 import { pairsAt, readLatest } from "./latest-reads.ts";
 import type { Model } from "../model.ts";
@@ -48,7 +48,10 @@ export class PinnedReads {
       const bounds = [this.#draw.key(), this.#draw.key()] as const;
       readLatest(reader, this.#model, bounds, this.#chance, attempt, revision);
       const [pair] = pairsAt(this.#model, revision, bounds[0], emptyBytes);
-      assert.equal(attempt(() => reader.meta(bounds[0]))?.modRevision, pair?.revision);
+      assert.equal(
+        attempt(() => reader.revisionOf(bounds[0])),
+        pair?.revision ?? 0,
+      );
     } else {
       pin.visit ??= this.#visit(pin);
       const next = pin.visit.next();

@@ -27,12 +27,8 @@ import type {
   WriteTransaction,
 } from "../../../../src/state/mvcc/contract.ts";
 import { HistoryBlock } from "../../../../src/state/mvcc/history/history-block.ts";
-import {
-  mainRecords,
-  MissingRecords,
-  Recovery,
-  storeConfigDefault,
-} from "../../../../src/state/mvcc/index.ts";
+import { mainRecords, Recovery, storeConfigDefault } from "../../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import type { StoreConfig } from "../../../../src/state/mvcc/index.ts";
 import { describeRecord } from "../../../../src/state/mvcc/recovery/record-keys.ts";
 import type { BatchOperation } from "../../../../src/storage/engine/engine.ts";

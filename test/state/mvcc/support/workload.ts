@@ -13,7 +13,8 @@ import type {
   ValueStore,
   WriteTransaction,
 } from "../../../../src/state/mvcc/contract.ts";
-import { dataRecords, mainRecords, MissingRecords } from "../../../../src/state/mvcc/index.ts";
+import { dataRecords, mainRecords } from "../../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import type { StoreConfig } from "../../../../src/state/mvcc/index.ts";
 import { parseRecordKey } from "../../../../src/state/mvcc/recovery/record-keys.ts";
 import type { BatchOperation } from "../../../../src/storage/engine/engine.ts";

@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import { finish, noLease, SeededRng, toLeaseId, utf8 } from "../../../../src/base/index.ts";
-import { dataRecords, mainRecords, numberMark } from "../../../../src/state/mvcc/index.ts";
+import { dataRecords, mainRecords } from "../../../../src/state/mvcc/index.ts";
+import { numberMark } from "../../../../src/state/records/index.ts";
 import { keyPayloadBytes } from "../../../../src/state/mvcc/tree/key-entry.ts";
 import { imageLength, Page } from "../../../../src/state/mvcc/tree/page.ts";
 import { parseRecordKey } from "../../../../src/state/mvcc/recovery/record-keys.ts";

@@ -2,7 +2,8 @@
 
 import { beforeAll, describe, expect, it } from "vitest";
 import { fromUtf8, SeededRng, utf8 } from "../../../../src/base/index.ts";
-import { dataRecords, type MissingRecords } from "../../../../src/state/mvcc/index.ts";
+import { dataRecords } from "../../../../src/state/mvcc/index.ts";
+import type { MissingRecords } from "../../../../src/state/paging/index.ts";
 import { parseRecordKey } from "../../../../src/state/mvcc/recovery/record-keys.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { ColdStore } from "../support/cold-store.ts";

@@ -2,7 +2,8 @@
 
 import { expect, it, vi } from "vitest";
 import { fromUtf8, noLease, utf8 } from "../../../../src/base/index.ts";
-import { dataRecords, MissingRecords } from "../../../../src/state/mvcc/index.ts";
+import { dataRecords } from "../../../../src/state/mvcc/index.ts";
+import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import { ColdStore } from "../support/cold-store.ts";
 
 const count = 200;

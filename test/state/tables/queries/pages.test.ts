@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { SeededRng } from "../../../../src/base/index.ts";
-import type { DataReader } from "../../../../src/state/mvcc/contract.ts";
+import type { DataReader } from "../../../../src/state/records/contract.ts";
 import {
   type AttributeValue,
   compareValues,
@@ -215,7 +215,7 @@ describe("a page whose records are not in memory", () => {
       () => chunks++,
     );
     expect(itemsOf(page)).toEqual(items);
-    expect(table.cold.loads.block).toBeGreaterThan(0);
+    expect(table.cold.loads.blocks).toBeGreaterThan(0);
     expect(table.cold.loads.rounds).toBeLessThanOrEqual(3 * chunks);
   });
 

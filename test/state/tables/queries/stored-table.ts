@@ -1,7 +1,7 @@
 // A table in a store whose records can be dropped from memory, written by the real write path.
 
-import { readTogetherFrom } from "../../../../src/state/apply/index.ts";
-import type { PinnedReader, ReadSteps, Store } from "../../../../src/state/mvcc/contract.ts";
+import { readTogether } from "../../../../src/state/apply/index.ts";
+import type { PinnedReader, ReadSteps } from "../../../../src/state/records/contract.ts";
 import {
   type Item,
   itemKeyOf,
@@ -11,11 +11,11 @@ import {
   StoredItem,
   type TableSchema,
 } from "../../../../src/state/tables/index.ts";
-import { ColdStore } from "../../mvcc/support/cold-store.ts";
+import { ColdRecords } from "../../records/cold-records.ts";
 
 export class StoredTable {
   readonly schema: TableSchema;
-  readonly cold: ColdStore = new ColdStore();
+  readonly cold: ColdRecords = new ColdRecords();
   /** By the steps that `run` has taken. */
   loadedBytes = 0;
 
@@ -54,14 +54,14 @@ export class StoredTable {
   forget(): void {
     this.cold.checkpoint();
     this.cold.reopen();
-    this.cold.loads = { group: 0, page: 0, block: 0, rounds: 0 };
+    this.cold.loads = { blocks: 0, rounds: 0 };
   }
 
   /** Takes the steps as a member does, and calls `between` after each. */
   run<T>(stepsOf: (pinned: PinnedReader) => ReadSteps<T>, between = (): void => undefined): T {
     const { store } = this.cold;
     const pinned = store.pin();
-    const load: Store["load"] = (records) => {
+    const load: typeof store.load = (records) => {
       records.forEach(({ value }) => (this.loadedBytes += value?.length ?? 0));
       return store.load(records);
     };
@@ -69,7 +69,7 @@ export class StoredTable {
     let next = steps.next();
     while (next.done !== true) {
       const step = next.value;
-      this.cold.attempt(() => step && readTogetherFrom(store, pinned, step), { load });
+      this.cold.attempt(() => step && readTogether(pinned, step), { load });
       between();
       next = steps.next();
     }

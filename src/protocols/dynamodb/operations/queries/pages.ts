@@ -1,6 +1,6 @@
 // Reads the page of a Query or a Scan, and makes its reply of the items' stored bytes.
 
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import {
   type Page,
   type PageCost,

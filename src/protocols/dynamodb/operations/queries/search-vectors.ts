@@ -1,6 +1,6 @@
 // SearchVectors. At AWS a service of its own answers it, with a stricter reader of JSON.
 
-import type { PinnedReader, ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { PinnedReader, ReadSteps } from "../../../../state/records/contract.ts";
 import {
   findVectorIndex,
   floatOf,

@@ -1,6 +1,6 @@
 // ExecuteStatement: a page of a SELECT, or one write.
 
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import type { TableSchema } from "../../../../state/tables/index.ts";
 import { type CapacityDetail, consumedCapacity, readCapacityDetail } from "../../capacity.ts";
 import type { Handler, Reply, RequestContext } from "../../context.ts";

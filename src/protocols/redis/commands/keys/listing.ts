@@ -2,7 +2,7 @@
 
 import { release03Level, totalLength, utf8 } from "../../../../base/index.ts";
 import type { Database } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import { Glob } from "../../glob.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import type { Reply } from "../../resp/reply.ts";

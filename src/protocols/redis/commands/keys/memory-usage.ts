@@ -1,11 +1,13 @@
 // Estimates for MEMORY USAGE how much a key adds to the size of the data.
 
+import { release03Level } from "../../../../base/index.ts";
 import type { Collection, Database } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 
 /** What the store keeps with a key and with each record of a large collection. */
-const recordOverheadBytes = 112;
+const recordOverheadBytes = 24;
+const release02OverheadBytes = 112;
 /** Of an element of a small one. */
 const packedOverheadBytes = 2;
 
@@ -32,7 +34,14 @@ export function parseSamples(options: readonly Uint8Array[]): number {
 }
 
 /** Null where there is no such key. */
-export function usageOf(database: Database, key: Uint8Array, samples: number): number | null {
+export function usageOf(
+  database: Database,
+  key: Uint8Array,
+  samples: number,
+  featureLevel: number,
+): number | null {
+  const overheadBytes =
+    featureLevel < release03Level ? release02OverheadBytes : recordOverheadBytes;
   const type = database.typeOf(key);
   if (type === undefined) {
     return null;
@@ -40,11 +49,11 @@ export function usageOf(database: Database, key: Uint8Array, samples: number): n
   const valueBytes =
     type === "string"
       ? database.storedStringBytes(key)
-      : collectionBytes(database.collection(key, type), samples);
-  return recordOverheadBytes + key.length + valueBytes;
+      : collectionBytes(database.collection(key, type), samples, overheadBytes);
+  return overheadBytes + key.length + valueBytes;
 }
 
-function collectionBytes(collection: Collection, samples: number): number {
+function collectionBytes(collection: Collection, samples: number, overheadBytes: number): number {
   if (collection.id === 0) {
     return collection
       .rows(Number.MAX_SAFE_INTEGER)
@@ -57,7 +66,7 @@ function collectionBytes(collection: Collection, samples: number): number {
     if (sample < wanted && seenBytes < sampledBytesMax) {
       const key = collection.keyAt(Math.floor(((sample + 0.5) * size) / wanted)) as Uint8Array;
       seen++;
-      seenBytes += recordOverheadBytes + key.length + (collection.get(key)?.length ?? 0);
+      seenBytes += overheadBytes + key.length + (collection.get(key)?.length ?? 0);
     }
   }
   return seen === 0 ? 0 : Math.round((seenBytes * size) / seen);

@@ -8,7 +8,7 @@ import {
   SetMembers,
   unionOf,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import { type Reply, SetReply } from "../../resp/reply.ts";
 import { type Args, latin1 } from "../arguments/arguments.ts";
 import {

@@ -8,7 +8,7 @@ import {
   type TakePart,
   type Visit,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { CommandContext, ReadSnapshot } from "../command.ts";

@@ -11,7 +11,7 @@ import {
   type ScoredMember,
   type TakeMember,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { formatDouble } from "../../resp/doubles.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -7,7 +7,7 @@ import {
   type StreamId,
   streamIdMax,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import type { Deferring, ReadSnapshot } from "../command.ts";
 import { groupOf } from "./access.ts";
 

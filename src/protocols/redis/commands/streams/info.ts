@@ -12,7 +12,7 @@ import {
   streamIdMax,
   toUnixMs,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import { appendReply } from "../../resp/append-reply.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, type MapReply, mapReplyOf, type Reply } from "../../resp/reply.ts";

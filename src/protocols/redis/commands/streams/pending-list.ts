@@ -9,7 +9,7 @@ import {
   type StreamGroup,
   type StreamId,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import type { ReadSteps } from "../../../../state/records/contract.ts";
 import { appendReply } from "../../resp/append-reply.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";

@@ -1,4 +1,4 @@
-// Hashes the data store, so that members can compare Redis' and Memcached's keys and the tables.
+// Hashes the history store of release 0.2, as that release does, so that members can compare it.
 //
 // It is HashKV of the store as if it were compacted at the revision that is asked for: of the
 // newest of each key, and of nothing else. So it does not depend on how far each member has
