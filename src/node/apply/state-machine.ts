@@ -252,6 +252,7 @@ export class StateMachine {
     const { data } = this.#state;
     const loads = new BlockingLoads(data, reader, this.#clock, {
       onRead: (recordCount) => this.#countLoaded(recordCount),
+      afterLoads: () => this.#trim(),
       onFatal: (error) => this.#hooks.onFatal(error),
     });
     data.records.source = loads.whileQuick;

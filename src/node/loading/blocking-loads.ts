@@ -34,6 +34,8 @@ const pauseMsMax = 10_000;
 
 export interface BlockingLoadHooks {
   onRead(recordCount: number): void;
+  /** Called after each tick of the event loop in which something was loaded. */
+  afterLoads(): void;
   /** Called after the execution in which a read has failed. */
   onFatal(error: unknown): void;
 }
@@ -132,6 +134,7 @@ export class BlockingLoads {
     if (this.#spentMs === undefined) {
       this.#clock.soon(() => {
         this.#spentMs = undefined;
+        this.#hooks.afterLoads();
       });
     }
     const beganMs = this.#clock.monotonicMs();

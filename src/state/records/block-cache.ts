@@ -24,16 +24,12 @@ export class BlockCache {
   stamp: number;
   /** Even. A value gets the odd number behind it. */
   nextId: number;
-  budgetBytes: number;
   source: RecordSource | undefined;
   memoryBytes = 0;
   dirtyBytes = 0;
   readonly frames: Frames;
-  /** Scans in progress, which hold pages: nothing is evicted meanwhile. */
-  scanCount = 0;
   /** Takes the pages that the source gives. */
   readonly #scratch: Uint8Array;
-  #hasGrown = false;
   /** Of the checkpoint that is being written. */
   #writingBytes = 0;
   #writtenStamp: number;
@@ -49,14 +45,13 @@ export class BlockCache {
   #missingBytes = 0;
   #isRepeated = false;
 
-  constructor(writtenStamp: number, nextId: number, budgetBytes: number, frames: Frames) {
+  constructor(writtenStamp: number, nextId: number, frames: Frames) {
     this.frames = frames;
     this.#scratch = frames.take(1);
     this.#writtenStamp = writtenStamp;
     this.stamp = writtenStamp + 1;
     this.nextId = nextId;
     this.#unwrittenId = nextId;
-    this.budgetBytes = budgetBytes;
   }
 
   get writtenStamp(): number {
@@ -116,7 +111,6 @@ export class BlockCache {
       const [record] =
         this.source?.({ keys, isRepeated: false }, isPage(id) ? this.#scratch : undefined) ?? [];
       if (record !== undefined) {
-        this.#hasGrown = true;
         const block = this.#install(record, this.#writtenStamp);
         if (block.stamp === stamp) {
           return block;
@@ -252,18 +246,10 @@ export class BlockCache {
     this.frames.endLease();
   }
 
-  /** Must be called before an operation looks for pages. It evicts for what the last has loaded. */
-  beginOperation(): void {
-    if (this.#hasGrown && this.scanCount === 0) {
-      this.#hasGrown = false;
-      this.trim();
-    }
-  }
-
-  /** Clean blocks keep a share of the budget, however much is dirty. */
-  trim(): void {
+  /** Not within an operation. Clean blocks keep a share of the budget, however much is dirty. */
+  trim(budgetBytes: number): void {
     const heldBytes = this.dirtyBytes + this.#writingBytes;
-    const bytesMax = Math.max(this.budgetBytes, heldBytes + this.budgetBytes / 4);
+    const bytesMax = Math.max(budgetBytes, heldBytes + budgetBytes / 4);
     for (let rounds = 0; this.memoryBytes > bytesMax && rounds < 3;) {
       const { value: block } = this.#hand.next();
       if (block === undefined) {

@@ -2,7 +2,7 @@
 // garbage collector costs more than the read that fills it, and stays until a full collection.
 
 /** Of each size. Those that a checkpoint gives back come on top. */
-const spareFramesMax = 256;
+const spareFramesMax = 1024;
 
 export class Frames {
   /** Changes when a checkpoint has been written. */

@@ -77,7 +77,7 @@ export class RecordStore extends TreeReader implements DataStore, PagedStore {
     const frames = new Frames(whole.pageBytesMax);
     const { top, numbers } = decodeRoot(stored?.meta[0], frames);
     const [revision = 1, stamp = 0, nextId = 2, digest = 0, since = 0, ...sizes] = numbers;
-    const cache = new BlockCache(stamp, nextId, whole.memoryBudgetBytes, frames);
+    const cache = new BlockCache(stamp, nextId, frames);
     super({ top, cache, deletions: new Deletions(since, stored?.meta[1]) });
     this.#config = whole;
     this.#cache = cache;
@@ -228,8 +228,8 @@ export class RecordStore extends TreeReader implements DataStore, PagedStore {
   }
 
   trim(budgetBytes: number = this.#config.memoryBudgetBytes): void {
-    this.#cache.budgetBytes = budgetBytes;
-    this.#cache.trim();
+    assert(!this.#isInTransaction, "a transaction keeps the pages that it has found");
+    this.#cache.trim(budgetBytes);
   }
 
   get sizeInUseBytes(): number {

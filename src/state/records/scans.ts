@@ -35,14 +35,8 @@ export class Scan {
 
   /** Throws MissingRecords. */
   run(top: Page, start: Uint8Array, end: Uint8Array): this {
-    this.cache.beginOperation();
-    this.cache.scanCount++;
-    try {
-      if (top.count > 0 && this.left > 0) {
-        this.#walkBranch(top, start, end);
-      }
-    } finally {
-      this.cache.scanCount--;
+    if (top.count > 0 && this.left > 0) {
+      this.#walkBranch(top, start, end);
     }
     if (this.cache.isMissingAny) {
       throw this.cache.takeMissing();

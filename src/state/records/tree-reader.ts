@@ -51,7 +51,6 @@ export class TreeReader implements DataReader {
     if (top.count === 0) {
       return -1;
     }
-    cache.beginOperation();
     do {
       const slot = childFor(page, key);
       const child = cache.page(childId(page, slot), childStamp(page, slot));

@@ -43,7 +43,6 @@ export class TreeWriter {
 
   /** As `Page.find`, in the leaf of the key. Throws MissingRecords. */
   seek(key: Uint8Array): number {
-    this.#cache.beginOperation();
     if (this.#top.count === 0) {
       insertChild(this.#top, 0, emptyBytes, this.#cache.newPage(0));
     }

@@ -35,7 +35,11 @@ class SlowDisk {
       this.cold.store,
       { getManySync },
       { monotonicMs: () => this.nowMs, soon: (callback) => void this.#nextTurn.push(callback) },
-      { onRead: () => undefined, onFatal: (error) => this.failures.push(error) },
+      {
+        onRead: () => undefined,
+        afterLoads: () => undefined,
+        onFatal: (error) => this.failures.push(error),
+      },
     );
   }
 

@@ -223,6 +223,7 @@ export class VirtualEngine implements Engine {
   readonly #reader: RowReader;
   #isClosed = false;
   #blockingReads = 0;
+  #triedReads = 0;
 
   constructor(files: EngineFiles, device: Device) {
     this.#files = files;
@@ -235,10 +236,19 @@ export class VirtualEngine implements Engine {
     return this.#reader.getMany(keys);
   }
 
-  /** No time passes here, so it refuses in spells, as if the disk were slow or the time over. */
-  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
+  /**
+   * No time passes here, so it refuses ever more rarely, as if the time for that were over. Reads
+   * that the data store only tries are refused in spells, as if the disk were slow.
+   */
+  getManySync(
+    keys: readonly Uint8Array[],
+    scratch?: Uint8Array,
+  ): (Uint8Array | undefined)[] | undefined {
     this.#checkOpen();
-    const isRefused = this.#blockingReads++ % 64 < 24;
+    const isRefused =
+      scratch === undefined
+        ? Number.isInteger(Math.log2(++this.#blockingReads))
+        : this.#triedReads++ % 64 < 16;
     return isRefused ? undefined : this.#reader.getManySync(keys);
   }
 
