@@ -26,10 +26,13 @@ const tickBudgetMs = 100;
 /** Read without a look at the clock. */
 const recordsAtOnce = 32;
 /** What a record may take on average to count as quick, and how much all may take beyond that. */
-const quickMs = 0.06;
+const quickMs = 0.12;
 const lateMsMax = 10;
-/** Then the pool reads for so many times as long as they were late. */
-const pauseFactor = 20;
+/** One read counts for no more: the thread may just have lost its processor. */
+const lateReadMsMax = 2;
+/** Then the pool reads for so many times as long as the last read took, within these bounds. */
+const pauseFactor = 100;
+const pauseMsMin = 200;
 const pauseMsMax = 10_000;
 
 export interface BlockingLoadHooks {
@@ -79,10 +82,10 @@ export class BlockingLoads {
     // A large value takes as long wherever it is read.
     const sizeBytes = records.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
     const allowedMs = quickMs * (records.length + sizeBytes / 32_768);
-    this.#lateMs = Math.max(0, this.#lateMs + elapsedMs - allowedMs);
+    this.#lateMs = Math.max(0, this.#lateMs + Math.min(lateReadMsMax, elapsedMs - allowedMs));
     this.#slowUntilMs = 0;
     if (this.#lateMs > lateMsMax) {
-      const pauseMs = Math.min(pauseMsMax, pauseFactor * this.#lateMs);
+      const pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, pauseFactor * elapsedMs));
       this.#slowUntilMs = this.#clock.monotonicMs() + pauseMs;
       this.#lateMs = 0;
     }

@@ -131,9 +131,9 @@ it("gives the data store its records at once, until the disk has proved slow", (
   const missing = { keys: [utf8("any")], isRepeated: false };
   const givenCount = (): number =>
     Array.from({ length: 50 }, () => disk.loads.whileQuick(missing)).filter(Boolean).length;
-  expect(givenCount()).toBe(11);
+  expect(givenCount()).toBe(12);
   disk.nowMs += 100;
   expect(givenCount()).toBe(0);
   disk.nowMs += 200;
-  expect(givenCount()).toBe(11);
+  expect(givenCount()).toBe(12);
 });
