@@ -9,6 +9,7 @@ import type { Engine } from "../../storage/engine/engine.ts";
 import { type BackgroundTask, taskOnState } from "../loop/background-task.ts";
 import type { Parts } from "../parts.ts";
 import { HistoryCompaction } from "./history-compaction.ts";
+import { DanglingRowError } from "../../storage/index.ts";
 
 const reportEveryMs = 10_000;
 /** Stays free for the log and for the writes of clients. */
@@ -16,7 +17,7 @@ const reserveBytes = 256 * 1024 * 1024;
 const deletedAtOnce = 1_000;
 
 type MigrationParts = Parts<
-  "config" | "clock" | "logger" | "disk" | "lifecycle" | "machine" | "checkpointer" | "compaction"
+  "config" | "clock" | "logger" | "disk" | "lifecycle" | "machine" | "checkpointer"
 >;
 
 export class DataMigration {
@@ -134,24 +135,39 @@ export class DataMigration {
 async function deleteHistoryStore(engine: Engine, isInUse: () => boolean): Promise<void> {
   const { historyPrefix, pagePrefix, groupPrefix, metaKey } = dataRecords;
   for (const prefix of [historyPrefix, pagePrefix, groupPrefix, metaKey[0] as number]) {
-    const range = { from: Uint8Array.of(prefix), to: Uint8Array.of(prefix + 1) };
-    for (;;) {
-      const keys: Uint8Array[] = [];
-      for await (const rows of engine.scan({ ...range, limit: deletedAtOnce })) {
-        keys.push(...rows.map(([key]) => key));
-      }
+    for (let from: Uint8Array = Uint8Array.of(prefix); ;) {
+      const { keys, next } = await firstKeys(engine, from, Uint8Array.of(prefix + 1));
       if (!isInUse()) {
         return;
       }
-      const last = keys.at(-1);
-      if (last === undefined) {
+      if (keys.length === 0) {
         break;
       }
       await engine.write(
         keys.map((key) => ({ kind: "delete", key })),
         { sync: false },
       );
-      range.from = Uint8Array.from(last);
+      from = next;
     }
   }
+}
+
+/** LevelDB may have brought back a row whose value is gone: that comes alone. */
+async function firstKeys(
+  engine: Engine,
+  from: Uint8Array,
+  to: Uint8Array,
+): Promise<{ keys: Uint8Array[]; next: Uint8Array }> {
+  const keys: Uint8Array[] = [];
+  try {
+    for await (const rows of engine.scan({ from, to, limit: deletedAtOnce })) {
+      keys.push(...rows.map(([key]) => key));
+    }
+  } catch (error) {
+    if (error instanceof DanglingRowError) {
+      return { keys: [error.key], next: from };
+    }
+    throw error;
+  }
+  return { keys, next: keys.at(-1) ?? from };
 }
