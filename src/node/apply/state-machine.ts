@@ -368,7 +368,10 @@ export class StateMachine {
         if (generation !== this.#generation) {
           return;
         }
-        this.#endEntrySet();
+        if (this.#paused === undefined) {
+          // One that has paused may yet miss a record, and then needs all of its records again.
+          this.#endEntrySet();
+        }
         this.#compactionWait.noteApplied();
         if (endedMs === undefined) {
           this.#runLater();

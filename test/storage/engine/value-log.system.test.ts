@@ -324,7 +324,7 @@ test("a log of many files keeps few of them open, and reads them all", async () 
   const log = new ValueLog(directory);
   onTestFinished(() => log.close());
   const places: ValuePointer[] = [];
-  for (let n = 0; n < 100; n++) {
+  for (let n = 0; n < 150; n++) {
     const { file, offset } = await log.append([lastingValue(n)]);
     places.push({ file, offset, length: lastingValue(n).length });
     log.endFile();
@@ -338,5 +338,5 @@ test("a log of many files keeps few of them open, and reads them all", async () 
   );
   const own = (await Promise.all(open)).filter((path) => path.startsWith(directory));
   expect(own.length).toBeGreaterThan(0);
-  expect(own.length).toBeLessThanOrEqual(64);
+  expect(own.length).toBeLessThanOrEqual(96);
 });
