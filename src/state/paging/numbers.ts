@@ -4,6 +4,8 @@
 import { joinHalves, writeU32 } from "../../base/index.ts";
 
 const two32 = 0x1_0000_0000;
+/** A view costs as much as hashing fewer bytes word by word. */
+const lanesBytesMin = 512;
 
 export function getU32(b: Uint8Array, at: number): number {
   return (
@@ -31,13 +33,33 @@ export function setU48(b: Uint8Array, at: number, value: number): void {
 export function hashOfPart(bytes: Uint8Array, start: number, end: number): number {
   let hash = end - start;
   let at = start;
+  if (end - start >= lanesBytesMin) {
+    at = end - ((end - start) % 16);
+    hash ^= hashInLanes(new DataView(bytes.buffer, bytes.byteOffset + start, at - start));
+  }
   for (; at + 4 <= end; at += 4) {
-    hash = Math.imul(hash ^ getU32(bytes, at), 0x9e37_79b1);
-    hash ^= hash >>> 15;
+    hash = mix(hash, getU32(bytes, at));
   }
   for (; at < end; at++) {
     hash = Math.imul(hash ^ (bytes[at] as number), 0x9e37_79b1);
   }
   hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
   return hash ^ (hash >>> 13);
+}
+
+/** Four words at a time, which the processor works on together. */
+function hashInLanes(words: DataView): number {
+  let [a, b, c, d] = [1, 2, 3, 4];
+  for (let at = 0, end = words.byteLength; at < end; at += 16) {
+    a = mix(a, words.getInt32(at, true));
+    b = mix(b, words.getInt32(at + 4, true));
+    c = mix(c, words.getInt32(at + 8, true));
+    d = mix(d, words.getInt32(at + 12, true));
+  }
+  return mix(mix(mix(mix(0, a), b), c), d);
+}
+
+function mix(hash: number, word: number): number {
+  const product = Math.imul(hash ^ word, 0x9e37_79b1);
+  return product ^ (product >>> 15);
 }
