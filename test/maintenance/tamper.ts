@@ -2,14 +2,14 @@
 
 import { openDataDirectory } from "../../src/storage/index.ts";
 
-/** What lies where in the engine: the history of the two stores. */
-const histories = [
+/** What lies where in the engine: the history of etcd's keys, and the blocks of the data store. */
+const valueRanges = [
   { from: Uint8Array.of(0x48), to: Uint8Array.of(0x49) },
-  { from: Uint8Array.of(0x7a), to: Uint8Array.of(0x7b) },
+  { from: Uint8Array.of(0x79, 3), to: Uint8Array.of(0x79, 4) },
 ];
 
 /**
- * Changes a value in a stopped member's history, of either store, with checksums that are right.
+ * Changes a value in a stopped member's engine, of either store, with checksums that are right.
  */
 export async function tamper(
   dataDirectory: string,
@@ -19,7 +19,7 @@ export async function tamper(
   const disk = await openDataDirectory(dataDirectory);
   let changed = 0;
   try {
-    for (const blocks of histories) {
+    for (const blocks of valueRanges) {
       for await (const rows of disk.engine.scan(blocks)) {
         for (const [key, value] of rows) {
           const bytes = Buffer.from(value);

@@ -6,7 +6,7 @@ import type { ValueRow } from "../../state/records/contract.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
 import { loading } from "../loading/loading.ts";
 
-const rowsAtOnce = 2_048;
+const rowsAtOnce = 1_024;
 /** Fewer of the history store, where each may need a block of its own. */
 const historyRowsAtOnce = 256;
 const bytesAtOnce = 4 * 1024 * 1024;

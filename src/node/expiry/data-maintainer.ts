@@ -199,7 +199,8 @@ export class DataMaintainer {
       this.#executedMs = Math.max(this.#executedMs, executedMs);
     }
     if (result.kind !== "dataMaintenance") {
-      this.#checkAfter(checkDelayMs);
+      // No debt is counted until maintenance has found something to remove.
+      this.#checkAfter(this.#debt.isBurst ? 0 : checkDelayMs);
       return;
     }
     const { clockMs, expired, chosen, swept, tableSteps, isComplete } = result;

@@ -37,6 +37,8 @@ export class RemovalDebt {
   records = 0;
   /** As of the last maintenance. */
   isRemovalDue = false;
+  /** Whether the last command has added more than the whole debt may be. */
+  isBurst = false;
   readonly #hooks: RemovalDebtHooks;
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
   #storedRecords = 0;
@@ -52,6 +54,7 @@ export class RemovalDebt {
     const storedRecords = store.recordCount + store.liveBytes / recordBytes;
     const added = storedRecords - this.#storedRecords;
     this.#storedRecords = storedRecords;
+    this.isBurst = added > debtRecordsMax;
     const isMaintenance = result.kind === "dataMaintenance";
     const wasDue = this.isRemovalDue;
     this.isRemovalDue = isMaintenance ? result.isRemovalDue : wasDue;

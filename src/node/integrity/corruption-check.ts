@@ -10,9 +10,9 @@
 // etcd. From then on all members refuse writes with "corrupt cluster", until an operator has
 // replaced the member and disarmed the alarm.
 //
-// A check of etcd's keys reads all of them. So it is made after a compaction, which does so too
-// (--compact-hash-check-time), and otherwise only on request (--corrupt-check-time). The data store
-// keeps a digest, and is checked whenever it has changed. Pauses grow with the duration of a check.
+// A check reads the whole store. So that of etcd's keys is made after a compaction, which does so
+// too (--compact-hash-check-time), and otherwise only on request (--corrupt-check-time). The data
+// store is checked when it has changed, with pauses that grow with the duration of the check.
 
 import { idToHex, noMember, QuorateError, toMemberId } from "../../base/index.ts";
 import type { Logger, MemberId } from "../../base/index.ts";

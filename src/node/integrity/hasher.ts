@@ -7,8 +7,11 @@ import { Overlay } from "../../storage/index.ts";
 import type { HashResult } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import { taskOnState } from "../loop/background-task.ts";
-import { hashData } from "../migration/history-hash.ts";
-import type { MigratingStore } from "../../state/apply/index.ts";
+import { hashHistory } from "../migration/history-hash.ts";
+import { DigestCheck } from "../../state/records/index.ts";
+import { allRows } from "../backup/all-rows.ts";
+import { openDataCopy } from "../backup/store-copy.ts";
+import { loading } from "../loading/loading.ts";
 
 type HasherParts = Parts<"clock" | "disk" | "metrics" | "lifecycle" | "machine" | "checkpointer">;
 
@@ -90,40 +93,47 @@ export class Hasher {
   }
 
   /**
-   * Of the data store at `revision`, equal on all members that have the same kind of store. That of
-   * release 0.2 is read for it, with a pause after each block.
+   * Of the data store at `revision`, equal on all members that have the same kind of store. It
+   * reads a view of the engine, and pauses after each chunk.
    */
   async hashData(revision: Revision, pauseMs: number): Promise<HashResult> {
-    const { data } = this.#parts.machine.state;
-    if (data.history !== undefined) {
-      return this.#hashHistory(data, revision, pauseMs);
-    }
-    const hash = data.records.digestAt(revision);
-    if (hash === undefined) {
-      throw new QuorateError("compacted");
-    }
-    // No history store tells this compacted revision, so the two are never compared.
-    return { hash, compactedRevision: 0 as Revision, hashRevision: revision };
-  }
-
-  async #hashHistory(
-    data: MigratingStore,
-    revision: Revision,
-    pauseMs: number,
-  ): Promise<HashResult> {
-    const { view } = await this.#parts.checkpointer.view();
+    const { machine, checkpointer, clock, disk } = this.#parts;
+    const { data } = machine.state;
+    const { history } = data;
+    const digest = data.records.digestAt(revision);
+    const { view } = await checkpointer.view();
     const pause = (): Promise<void> =>
       new Promise((resolve) => {
-        this.#parts.clock.after(pauseMs, resolve);
+        clock.after(pauseMs, resolve);
       });
-    const overlay = new Overlay(view, () => this.#parts.disk.createScratchFile?.());
+    const overlay = new Overlay(view, () => disk.createScratchFile?.());
     try {
-      if (data.history === undefined || data !== this.#parts.machine.state.data) {
+      const isSameStore = data === machine.state.data && history === data.history;
+      if (isSameStore && history !== undefined) {
+        return await hashHistory(overlay, revision, pause);
+      }
+      if (!isSameStore || digest === undefined) {
         throw new QuorateError("compacted");
       }
-      return await hashData(overlay, revision, pause);
+      const hash = (digest + (await digestError(overlay, pause))) >>> 0;
+      // No history store tells this compacted revision, so the two are never compared.
+      return { hash, compactedRevision: 0 as Revision, hashRevision: revision };
     } finally {
       await Promise.all([overlay.close(), view.close()]);
     }
   }
+}
+
+/**
+ * By how much the records in the engine differ from the digest that was kept while they were
+ * written: 0 unless one has changed in a way that no checksum tells.
+ */
+async function digestError(view: Overlay, pause: () => Promise<void>): Promise<number> {
+  const data = await openDataCopy(view);
+  const check = new DigestCheck(data.records);
+  for await (const rows of allRows(view, data)) {
+    await loading(view, data.records, () => check.add(rows));
+    await pause();
+  }
+  return check.error;
 }

@@ -18,7 +18,7 @@ import { openCopy } from "../backup/store-copy.ts";
  * `pause` is called after each step. Throws QuorateError for a revision that `reader` does not
  * have, or has no more.
  */
-export async function hashData(
+export async function hashHistory(
   reader: Overlay,
   revision: Revision,
   pause: () => Promise<void>,

@@ -1,7 +1,7 @@
 // Reads all records of a store that does not change meanwhile, and compares them with the digest
 // that its writes have kept.
 
-import { compareBytes, CorruptionError, emptyBytes, successor } from "../../base/index.ts";
+import { compareBytes, CorruptionError, emptyBytes, must, successor } from "../../base/index.ts";
 import { hashOfPart } from "../paging/index.ts";
 import type { ValueRow } from "./contract.ts";
 import { recordDigest } from "./leaf.ts";
@@ -32,10 +32,14 @@ export class DigestCheck {
     });
   }
 
+  /** By how much the digest of the rows so far exceeds that of the store, modulo 2^32. */
+  get error(): number {
+    return (this.#digest - must(this.#store.digestAt(this.#store.revision))) >>> 0;
+  }
+
   /** Returns the digest. Throws CorruptionError. */
   finish(): number {
-    const store = this.#store;
-    if (this.#digest >>> 0 !== store.digestAt(store.revision)) {
+    if (this.error !== 0) {
       throw new CorruptionError("the records of the data store do not match their digest");
     }
     return this.#digest >>> 0;

@@ -1,5 +1,5 @@
 // What every write keeps up to date: the sizes of the records, and their digest. That is the sum of
-// a hash of each record, so members compare their stores without reading them.
+// a hash of each record, so members can compare a revision that is past.
 
 import { digestOf, recordBytesOf } from "./leaf.ts";
 import { keyEndOf, keyStartOf } from "./page.ts";

@@ -163,15 +163,19 @@ export class TreeReader implements DataReader {
 }
 
 export class PinnedTree extends TreeReader implements PinnedReader {
-  readonly release: () => void;
+  readonly #release: () => void;
   readonly #stepRows: number;
 
   constructor(tree: Tree, release: () => void, stepRows: number) {
     const top = new Page(0, 0, tree.top.height, new Frames(topFrameBytes));
     top.fill([[tree.top, 0, tree.top.count]]);
     super({ ...tree, top });
-    this.release = release;
+    this.#release = release;
     this.#stepRows = stepRows;
+  }
+
+  release(): void {
+    this.#release();
   }
 
   *visitInSteps(query: RowQuery, visitor: RowVisitor): ReadSteps<void> {

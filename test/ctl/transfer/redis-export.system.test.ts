@@ -10,7 +10,7 @@ import { fromUtf8 } from "../../../src/base/index.ts";
 import { RedisConnection } from "../../../src/ctl/transfer/redis/redis-connection.ts";
 import { readDump } from "../../../src/ctl/transfer/redis/redis-large-values.ts";
 import { keysOfFile } from "../../../src/ctl/transfer/redis/redis-source.ts";
-import { PinnedRevision } from "../../../src/state/mvcc/values/pinned-revision.ts";
+import { PinnedTree } from "../../../src/state/records/tree-reader.ts";
 import { startNode } from "../../../src/server/start-node.ts";
 import { isRedisInstalled, RedisServer } from "../../protocols/redis/compare/redis-server.ts";
 import { control, printed } from "../../support/control.ts";
@@ -104,7 +104,7 @@ it("leaves no file when the member stops", async () => {
 it("waits for its turn, and frees the revision of a client that has gone", async () => {
   const { redis, connect, exporting } = await openMember();
   await fill(redis);
-  const release = vi.spyOn(PinnedRevision.prototype, "release");
+  const release = vi.spyOn(PinnedTree.prototype, "release");
   const [first, second] = [connect(), connect()];
   await Promise.all([first.call("EXPORT", "BEGIN"), second.call("EXPORT", "BEGIN")]);
   await expect(redis.call("EXPORT", "BEGIN")).rejects.toThrow("TRYAGAIN");

@@ -1,7 +1,7 @@
 // What the record store reads and writes for its work, and what it does about damage.
 
 import { expect, it } from "vitest";
-import { CorruptionError, emptyBytes, utf8 } from "../../../src/base/index.ts";
+import { CorruptionError, emptyBytes, fromUtf8, utf8 } from "../../../src/base/index.ts";
 import { blockKey } from "../../../src/state/records/engine-keys.ts";
 import { DigestCheck, RecordStore } from "../../../src/state/records/index.ts";
 import { ColdRecords } from "./cold-records.ts";
@@ -118,4 +118,32 @@ it("finds a value that differs from what was written", () => {
   const check = new DigestCheck(cold.store);
   cold.attempt(() => check.add(cold.store.rows(...all, 10, false)));
   expect(() => check.finish()).toThrow("do not match their digest");
+});
+
+it.each([
+  [20_000, 100, 4_096],
+  [60, 300_000, 7],
+])("visits %i pinned values of %i bytes in steps, and loads each once", (count, bytes, stepMax) => {
+  const cold = new ColdRecords({ memoryBudgetBytes: 32 * 1024 * 1024 });
+  cold.store.transact((transaction) => {
+    for (let at = 0; at < count; at++) {
+      transaction.put(keyOf((at * 7919) % count), new Uint8Array(bytes));
+    }
+  });
+  cold.checkpoint();
+  cold.reopen();
+  const pinned = cold.store.pin();
+  const query = { start: all[0], end: all[1], limit: count, isReverse: true, wantsValues: true };
+  const shown: string[] = [];
+  const steps = pinned.visitInSteps(query, (key, start, end) => {
+    shown.push(fromUtf8(key.subarray(start, end)));
+  });
+  for (const step of steps) {
+    const { length } = shown;
+    cold.attempt(() => step?.(pinned));
+    cold.store.trim();
+    expect(shown.length - length).toBeLessThanOrEqual(stepMax);
+  }
+  expect(shown).toEqual(Array.from({ length: count }, (_, at) => fromUtf8(keyOf(count - 1 - at))));
+  expect(cold.loads.blocks).toBe(blockCount(cold));
 });

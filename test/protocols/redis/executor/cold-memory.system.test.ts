@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
-import { MvccStore } from "../../../../src/state/mvcc/store.ts";
+import { RecordStore } from "../../../../src/state/records/index.ts";
 import { KeySpace, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
@@ -24,13 +24,13 @@ async function evaluate(redis: RedisCluster, script: string): Promise<unknown> {
 
 /** Returns what tells the most memory that a store had when a transaction began. */
 function watchMemory(): () => number {
-  const transact: MvccStore["transact"] = Reflect.get(MvccStore.prototype, "transact");
+  const transact: RecordStore["transact"] = Reflect.get(RecordStore.prototype, "transact");
   let bytesMax = 0;
-  const spy = vi.spyOn(MvccStore.prototype, "transact");
+  const spy = vi.spyOn(RecordStore.prototype, "transact");
   onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(function (this: MvccStore, body, argument) {
+  spy.mockImplementation(function (this: RecordStore, body) {
     bytesMax = Math.max(bytesMax, this.memoryBytes);
-    return transact.call(this, body, argument);
+    return transact.call(this, body);
   });
   return () => bytesMax;
 }
@@ -51,6 +51,7 @@ it("loads ahead for a few of many commands on large values", async () => {
     ),
   );
   expect(replies).toEqual(keys.map(() => [0, 1e6]));
+  expect(bytesMax()).toBeGreaterThan(mebibyte);
   expect(bytesMax()).toBeLessThan(30 * mebibyte);
 });
 
@@ -61,10 +62,6 @@ it("does not keep a block for each of many small elements", async () => {
     await evaluate(redis, `local job = ('x'):rep(7000) for i = 1, 1000 do ${push} end`);
   }
   await redis.cluster.run(5_000);
-  // Simulated loads take no time, so blocking ones would never end a round.
-  const blocking = vi.spyOn(MvccStore.prototype, "withSource");
-  blocking.mockImplementation((_source, work) => work());
-  onTestFinished(() => blocking.mockRestore());
   const bytesMax = watchMemory();
   expect(await evaluate(redis, "return #redis.call('lrange', 'ids', 0, -1)")).toEqual([14_000]);
   expect(bytesMax()).toBeLessThan(60 * mebibyte);

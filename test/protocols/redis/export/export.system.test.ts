@@ -3,7 +3,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { concatBytes, emptyBytes, nobody, utf8 } from "../../../../src/base/index.ts";
-import { PinnedRevision } from "../../../../src/state/mvcc/values/pinned-revision.ts";
+import { PinnedTree } from "../../../../src/state/records/tree-reader.ts";
 import type { QuorateNode } from "../../../../src/node/index.ts";
 import { exportIdleMsMax, Exports } from "../../../../src/protocols/redis/export/exports.ts";
 import { RdbReader } from "../../../../src/protocols/redis/rdb/rdb-reader.ts";
@@ -97,7 +97,7 @@ it("writes every value as it was at the beginning, in pieces of bounded size", a
 
 it("frees the revision of a client that has stopped asking", async () => {
   const { redis, begin, next } = await open(["SETRANGE k 9000000 end"]);
-  const release = vi.spyOn(PinnedRevision.prototype, "release");
+  const release = vi.spyOn(PinnedTree.prototype, "release");
   onTestFinished(() => release.mockRestore());
   await begin();
   await redis.cluster.run(exportIdleMsMax - 1_000);
