@@ -28,6 +28,8 @@ const recordsAtOnce = 32;
 /** What a record may take on average to count as quick, and how much all may take beyond that. */
 const quickMs = 0.12;
 const lateMsMax = 10;
+/** In one tick, since the caches are trimmed only after it. */
+const quickBytesMax = 8 * 1024 * 1024;
 /** One read counts for no more: the thread may just have lost its processor. */
 const lateReadMsMax = 2;
 /** Then the pool reads for so many times as long as the last read took, within these bounds. */
@@ -52,6 +54,7 @@ export class BlockingLoads {
   #spentMs: number | undefined;
   #failure: { readonly error: unknown } | undefined;
   #isReported = false;
+  #tickBytes = 0;
   #lateMs = 0;
   #slowUntilMs = 0;
 
@@ -70,7 +73,8 @@ export class BlockingLoads {
   /** The usual source of the data store. */
   readonly whileQuick: RecordSource = ({ keys }, scratch) => {
     const spentMs = this.#spentMs ?? 0;
-    if (this.#slowUntilMs > 0 && this.#clock.monotonicMs() < this.#slowUntilMs) {
+    const isSlow = this.#slowUntilMs > 0 && this.#clock.monotonicMs() < this.#slowUntilMs;
+    if (isSlow || this.#tickBytes > quickBytesMax) {
       return undefined;
     }
     const records = this.#load(keys, tickBudgetMs, undefined, scratch);
@@ -81,6 +85,7 @@ export class BlockingLoads {
   #noteDuration(elapsedMs: number, records: readonly LoadedRecord[]): void {
     // A large value takes as long wherever it is read.
     const sizeBytes = records.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+    this.#tickBytes += sizeBytes;
     const allowedMs = quickMs * (records.length + sizeBytes / 32_768);
     this.#lateMs = Math.max(0, this.#lateMs + Math.min(lateReadMsMax, elapsedMs - allowedMs));
     this.#slowUntilMs = 0;
@@ -137,6 +142,7 @@ export class BlockingLoads {
     if (this.#spentMs === undefined) {
       this.#clock.soon(() => {
         this.#spentMs = undefined;
+        this.#tickBytes = 0;
         this.#hooks.afterLoads();
       });
     }

@@ -183,20 +183,22 @@ export class PinnedTree extends TreeReader implements PinnedReader {
     const { top, cache } = this.tree;
     let shownCount = 0;
     let isDone = limit === 0;
-    const step = (): void => {
-      const rows = Math.min(this.#stepRows, limit - shownCount);
-      const scan = new VisitScan(cache, rows, isReverse, wantsValues, visitor, shownCount);
-      scan.bytesLeft = stepBytes;
-      try {
-        scan.run(top, start, end);
-      } finally {
-        // What was shown before a block was missed is not shown again.
-        shownCount += scan.shownCount;
-      }
-      isDone = scan.left > 0 || shownCount === limit;
-    };
     while (!isDone) {
-      yield step;
+      // A step that has missed a block is called again, and goes on behind what it has shown.
+      const goal = Math.min(limit, shownCount + this.#stepRows);
+      let bytesLeft = stepBytes;
+      yield () => {
+        const rows = bytesLeft < 0 ? 0 : goal - shownCount;
+        const scan = new VisitScan(cache, rows, isReverse, wantsValues, visitor, shownCount);
+        scan.bytesLeft = bytesLeft;
+        try {
+          scan.run(top, start, end);
+        } finally {
+          shownCount += scan.shownCount;
+          bytesLeft = scan.bytesLeft;
+        }
+        isDone = scan.left > 0 || shownCount === limit;
+      };
     }
   }
 }
