@@ -160,6 +160,8 @@ test("a transaction may subscribe to more channels than a function takes argumen
   const subscribed = "*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n".repeat(count);
   const expected = `+OK\r\n+QUEUED\r\n*${count}\r\n${subscribed}`;
   expect((await client.send("EXEC\r\n").reads(expected)) === expected).toBe(true);
+  // A later test counts the subscribers, perhaps before this connection is seen to be closed.
+  await dialog([["UNSUBSCRIBE a", "*3;$11;unsubscribe;$1;a;:0;"]], client);
   client.socket.destroy();
 });
 

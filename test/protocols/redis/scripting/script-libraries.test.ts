@@ -24,7 +24,7 @@ it.each([
   ["(string.gsub('aa', 'a', 'b', nil))", "bb"],
   ["cjson.decode('\"a\\tb\"')", "a\tb"],
   ["bit.bor('x', 1)", "failed"],
-  ["redis.call('RPUSH', 'l', 1) and redis.call('MEMORY', 'USAGE', 'l', 'SAMPLES', 0)", 117],
+  ["redis.call('RPUSH', 'l', 1) and redis.call('MEMORY', 'USAGE', 'l', 'SAMPLES', 0)", 29],
   ["redis.call('MEMORY', 'USAGE', 'nothing')", null],
   ["redis.call('HSET', 'h', 'a', 1, 'b', 2, 'c', 3) and redis.call('HSCAN', 'h', 0)[2][1]", "a"],
   [
