@@ -85,8 +85,9 @@ test.each([
 ])("deletions that overtake EXEC are no change, and hide none: %j", async (lines, reply) => {
   await other.send(["MSET", "present", "1", ...otherKeys.flatMap((key) => [key, "1"])]);
   delayExec(async () => {
-    await Promise.all(lines.map((line) => other.send(line)));
-    await other.send(["DEL", ...otherKeys]);
+    for (const line of [...lines, ["DEL", ...otherKeys]]) {
+      await other.send(line);
+    }
   });
   expect(await execAfter("lock present")).toEqual(reply);
 });
