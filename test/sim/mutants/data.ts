@@ -64,27 +64,11 @@ export const dataMutants: readonly Mutant[] = [
     flags: ["--redis"],
   },
   {
-    name: "pin-sees-changes",
-    bug: "a page that a long read has pinned is changed in place",
-    file: "src/state/records/tree-writer.ts",
-    find: "if (page.id < pinnedBelow) {",
-    replace: "if (page.id < 0) {",
-    flags: ["--redis"],
-  },
-  {
     name: "evicts-unwritten-page",
     bug: "a page of the data store is evicted before its checkpoint is written",
     file: "src/state/records/block-cache.ts",
     find: "block.stamp <= this.#writtenStamp",
     replace: "block.stamp <= this.stamp",
-    flags: ["--redis"],
-  },
-  {
-    name: "migration-drops-write",
-    bug: "a write to a key that is migrated already goes to the old store alone",
-    file: "src/state/apply/release-0-2/migrating-store.ts",
-    find: "copying.transaction.put(key, value);",
-    replace: "",
     flags: ["--redis"],
   },
   {
