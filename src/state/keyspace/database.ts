@@ -13,7 +13,8 @@ import { copyElements } from "./collections/collection-copy.ts";
 import type { DataReader } from "./data-store.ts";
 import { dueHashes, expiredCount } from "./expiry/due-keys.ts";
 import { HashFields } from "./collections/hash-fields.ts";
-import { type CollectionType, type DataType, KeyEntry } from "./key-entry.ts";
+import { KeyEntry } from "./key-entry.ts";
+import type { CollectionType, DataType } from "./key-record.ts";
 import type { StringPart } from "./strings/long-string.ts";
 import { notPlain, plainText } from "./strings/plain-text.ts";
 import {

@@ -27,7 +27,7 @@ export * from "./expiry/eviction.ts";
 export * from "./expiry/expiring-keys.ts";
 export type { DataReader, DataWriter, TakePart } from "./data-store.ts";
 export type { HashField, HashFields, PlacedField } from "./collections/hash-fields.ts";
-export { type CollectionType, type DataType, dataTypes } from "./key-entry.ts";
+export { type CollectionType, type DataType, dataTypes } from "./key-record.ts";
 export {
   roundingMs,
   commonDatabase,

@@ -1,11 +1,5 @@
 // One key within a transaction. Its record is read once, and written back once if it has changed.
 //
-// The record: the type with four flags (1 byte), the deadline (8 bytes, if flagged), when elements
-// expire (the same), the metadata of a string (strings/string-metadata.ts, if flagged), then the
-// value of a string, the elements of a small collection, or the id of a large one (8 bytes,
-// flagged) and its counter (varint). A string in chunks (strings/long-string.ts) has the id and the
-// counter of these.
-//
 // The record of a string that has nothing but its value, or a deadline too, is read only if
 // somebody asks for the value: the store knows how it begins (`DataReader.presence`). So a key
 // that is not in memory can be overwritten without waiting for the disk.
@@ -14,13 +8,22 @@ import {
   CorruptionError,
   emptyBytes,
   readU64,
+  release03Level,
   readVarint,
   varintLength,
   writeU64,
   writeVarint,
 } from "../../base/index.ts";
-import { numberMark } from "../records/index.ts";
 import { Collection, type CollectionStore } from "./collections/collection.ts";
+import {
+  type CollectionType,
+  type DataType,
+  dataTypes,
+  deadlineFlag,
+  dueFlag,
+  largeFlag,
+  metadataFlag,
+} from "./key-record.ts";
 import { checkDeadline } from "./expiry/expiry-horizon.ts";
 import { isHuge, LongString, type StringPart } from "./strings/long-string.ts";
 import { deadlineKey, droppedKey, fieldDeadlineKey, isHeadOf, newRecord } from "./records.ts";
@@ -32,17 +35,6 @@ import {
   type StringMetadata,
   writeMetadata,
 } from "./strings/string-metadata.ts";
-
-/** As stored. */
-export const dataTypes = ["string", "hash", "list", "set", "zset", "stream"] as const;
-export type DataType = (typeof dataTypes)[number];
-export type CollectionType = Exclude<DataType, "string">;
-
-/** A string that has only a deadline begins with this byte, and the store knows the deadline. */
-export const deadlineFlag = numberMark;
-const largeFlag = 0x20;
-const dueFlag = 0x40;
-const metadataFlag = 0x80;
 
 /** A longer string is stored in chunks once a part of it is written. */
 const wholeBytesMax = 8 * 1024;
@@ -76,6 +68,8 @@ export class KeyEntry {
   #isStored = false;
   /** Whether there was such a key when `hasAppeared` was asked last. */
   #wasThere = false;
+  /** Since the last flush. If it is gone again, WATCH must still learn that it was there. */
+  #hasAppeared = false;
   /** Its record is of an expired key, for which no notification was sent yet. */
   #isExpired = false;
 
@@ -157,6 +151,7 @@ export class KeyEntry {
   hasAppeared(): boolean {
     const wasThere = this.#wasThere;
     this.#wasThere = this.type !== undefined;
+    this.#hasAppeared ||= this.#wasThere && !wasThere;
     return this.#wasThere && !wasThere;
   }
 
@@ -424,9 +419,13 @@ export class KeyEntry {
     this.#moveRow(fieldDeadlineKey, this.#storedDueMs, dueMs);
     if (type !== undefined) {
       writer.put(this.head, this.#record(type, deadlineMs, dueMs, id));
+    } else if (this.#hasAppeared && this.#store.work.featureLevel >= release03Level) {
+      writer.put(this.head, emptyBytes);
+      writer.delete(this.head, true);
     } else if (this.#isStored) {
       writer.delete(this.head, true);
     }
+    this.#hasAppeared = false;
     this.#isStored = type !== undefined;
     this.#storedId = id;
     this.#storedDeadlineMs = deadlineMs;

@@ -1,7 +1,7 @@
 // The fast path for reading a string that has at most a deadline.
 
 import { checkDeadline, type ExpiryHorizon } from "../expiry/expiry-horizon.ts";
-import { deadlineFlag } from "../key-entry.ts";
+import { deadlineFlag } from "../key-record.ts";
 import { readDeadline } from "../expiry/stored-deadline.ts";
 
 /** Of a record that has more than a string and its deadline. */

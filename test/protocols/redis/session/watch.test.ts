@@ -81,13 +81,14 @@ const otherKeys = Array.from({ length: 20_000 }, (_, at) => `other:${at}`);
 test.each([
   [[], ["OK"]],
   [["SET lock 1", "DEL lock"], null],
+  [["MULTI", "SET lock 1", "DEL lock", "EXEC"], null],
+  [["MULTI", "RPUSH lock 1", "LPOP lock", "EXEC"], null],
   [["SET present 2"], null],
 ])("deletions that overtake EXEC are no change, and hide none: %j", async (lines, reply) => {
   await other.send(["MSET", "present", "1", ...otherKeys.flatMap((key) => [key, "1"])]);
   delayExec(async () => {
-    for (const line of [...lines, ["DEL", ...otherKeys]]) {
-      await other.send(line);
-    }
+    await Promise.all(lines.map((line) => other.send(line)));
+    await other.send(["DEL", ...otherKeys]);
   });
   expect(await execAfter("lock present")).toEqual(reply);
 });
