@@ -68,10 +68,10 @@ it("loads ahead for a walk through a long range, which begins anew in each round
 });
 
 it("repeats no long read that names what it misses by itself", () => {
-  const cold = new ColdRecords({ pageBytesMax: 400 });
+  const cold = new ColdRecords({ pageBytesMax: 2_048 });
   cold.store.transact((transaction) => {
     for (let at = 0; at < 5_000; at++) {
-      transaction.put(utf8(`key/${at}`), utf8("value"));
+      transaction.put(utf8(`key/${at}`), new Uint8Array(150));
     }
   });
   cold.checkpoint();
@@ -84,6 +84,6 @@ it("repeats no long read that names what it misses by itself", () => {
     });
   });
   expect(rounds).toBeGreaterThan(2);
-  // Only the last round names many records; those before it name the branches.
-  expect(reads).toBe(2 * rounds);
+  // The first rounds name the few branches.
+  expect(reads).toBeLessThanOrEqual(rounds + 3);
 });

@@ -68,12 +68,12 @@ test("what was read since stays", () => {
   const world = worldOf(keyCount, () => 0);
   // Every other hash.
   const lastRead = (hash: number): number => (hash % 2 === 0 ? world.store.revision : 0);
-  const without = new Set(evicted(world, "allkeys-lru", 10_000, lastRead));
+  const wantedBytes = (20.5 * world.store.liveBytes) / keyCount;
+  const without = new Set(evicted(world, "allkeys-lru", wantedBytes, lastRead));
   expect(without.size).toBeGreaterThan(10);
   expect([...without].filter((at) => lastRead(hashOf(utf8(`k${at}`))) > 0)).toEqual([]);
-  // If all were read, about as many go all the same.
-  const allRead = evicted(world, "allkeys-lru", 10_000, () => world.store.revision);
-  expect(allRead.length / without.size).toBeCloseTo(1, 1);
+  const allRead = evicted(world, "allkeys-lru", wantedBytes, () => world.store.revision);
+  expect(allRead.length).toBe(without.size);
 });
 
 test("volatile policies take keys with deadlines alone, volatile-ttl the first ones", () => {

@@ -2,7 +2,13 @@
 // outdated loads, and crashes. In the end it leaves nothing behind in the engine.
 
 import { expect, it } from "vitest";
-import { bytesToHex, compareBytes, emptyBytes, SeededRng } from "../../../src/base/index.ts";
+import {
+  assert,
+  bytesToHex,
+  compareBytes,
+  emptyBytes,
+  SeededRng,
+} from "../../../src/base/index.ts";
 import { MissingRecords } from "../../../src/state/paging/index.ts";
 import type { PinnedReader } from "../../../src/state/records/contract.ts";
 import { DigestCheck, metaKeys } from "../../../src/state/records/index.ts";
@@ -174,7 +180,8 @@ class Run {
 
   #attempt<T>(work: () => T): T {
     const { store, engine, source } = this.#cold;
-    for (;;) {
+    for (let round = 0; ; round++) {
+      assert(round < 10_000, "records keep missing");
       try {
         return this.#rng.below(4) === 0 ? store.withSource(source, work) : work();
       } catch (error) {
