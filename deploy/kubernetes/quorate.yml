@@ -167,6 +167,6 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        # Both quotas (2 and 8 GiB) in files of up to 15 GiB, a backup of up to 18 GiB, and the log.
+        # Both quotas (2 and 8 GiB) in files of up to 27 GiB, a backup of up to 18 GiB, and the log.
         resources:
-          requests: { storage: 40Gi }
+          requests: { storage: 50Gi }

@@ -331,3 +331,13 @@ export function writeU32(bytes: Uint8Array, offset: number, value: number): void
   bytes[offset + 2] = value >>> 8;
   bytes[offset + 3] = value;
 }
+
+/** Whether `bytes` have `value` from `start` on. */
+export function isAt(value: Uint8Array, bytes: Uint8Array, start: number): boolean {
+  for (let at = skipEqual(value, 0, bytes, start, value.length); at < value.length; at++) {
+    if (value[at] !== bytes[start + at]) {
+      return false;
+    }
+  }
+  return true;
+}

@@ -178,7 +178,7 @@ export type DataResult = DataStoreResult | DataReplaced;
 export interface OpenRead {
   /** "lost" if a snapshot has replaced the data, or it was closed. Only "taken" has a next one. */
   step(): Promise<"taken" | "done" | "lost">;
-  /** Must be called in any case. Until then compaction frees nothing of its revision. */
+  /** Must be called in any case. Until then what it sees stays on the disk. */
   close(): void;
 }
 

@@ -3,7 +3,7 @@
 // Behind a missing block a walk takes nothing more. It goes on by the counts in the branches, to
 // name the other blocks that it will need, so that they are loaded together.
 
-import { copyOfPart, skipEqual } from "../../base/index.ts";
+import { copyOfPart, isAt } from "../../base/index.ts";
 import type { BlockCache } from "./block-cache.ts";
 import { childFor, childId, childRecords, childStamp, lastChildBelow } from "./branch.ts";
 import type { ReadAhead, RowVisitor, SearchQuery, ValueRow } from "./contract.ts";
@@ -279,13 +279,4 @@ export class SearchScan extends Scan {
     const apart = this.valueApart(bytes, entry);
     return apart !== undefined && isAt(this.#query.value, apart, 0);
   }
-}
-
-function isAt(value: Uint8Array, bytes: Uint8Array, start: number): boolean {
-  for (let at = skipEqual(value, 0, bytes, start, value.length); at < value.length; at++) {
-    if (value[at] !== bytes[start + at]) {
-      return false;
-    }
-  }
-  return true;
 }

@@ -79,7 +79,7 @@ export class Transactions implements TransactionRunner {
       if (abort !== undefined) {
         throw abort;
       }
-      // A compaction, or the removal of an expired key, may look like a change of a missing key.
+      // The store does not know deleted keys exactly, so a missing key may only seem changed.
       const isInDoubt = replies === undefined && attempt < attemptsMax && areStillMissing();
       if (
         !isInDoubt ||

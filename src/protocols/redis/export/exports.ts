@@ -1,6 +1,6 @@
 // The running exports of this member's clients (docs/decisions/large-commands.md).
 //
-// Each pins a revision, which holds up compaction. So it ends with its connection or when its
+// Each pins a revision, which holds disk space. So it ends with its connection or when its
 // client stops asking, and only a few run at a time.
 
 import { type Caller, type Clock, type Timer, utf8 } from "../../../base/index.ts";

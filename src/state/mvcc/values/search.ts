@@ -1,6 +1,6 @@
 // Finds the rows of a range that have a certain value.
 
-import { skipEqual } from "../../../base/index.ts";
+import { isAt } from "../../../base/index.ts";
 import type { SearchQuery, SearchResult } from "../../records/contract.ts";
 import type { Page } from "../tree/page.ts";
 import { collect, latest } from "./row-walk.ts";
@@ -84,13 +84,4 @@ class Search extends PairCollector {
       (this.takenCount >= stepRows || this.valueBytes > stepBytes)
     );
   }
-}
-
-function isAt(value: Uint8Array, bytes: Uint8Array, start: number): boolean {
-  for (let at = skipEqual(value, 0, bytes, start, value.length); at < value.length; at++) {
-    if (value[at] !== bytes[start + at]) {
-      return false;
-    }
-  }
-  return true;
 }
