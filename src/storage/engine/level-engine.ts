@@ -16,7 +16,13 @@
 
 import { setImmediate } from "node:timers/promises";
 import { Level } from "level";
-import { CorruptionError, StorageError, adviceToRejoin, offHeap } from "../../base/index.ts";
+import {
+  CorruptionError,
+  StorageError,
+  adviceToRejoin,
+  offHeap,
+  totalLength,
+} from "../../base/index.ts";
 import { BatchLinks } from "./batch-links.ts";
 import { checksum } from "../checksum.ts";
 import { directorySizeBytes, errorCode, storageFailure } from "../durable-files.ts";
@@ -45,6 +51,7 @@ import { LevelReader, readFailure, readNewest, scanStored } from "./level-reader
 import type { Database, StoredRow, ViewPoint } from "./level-reader.ts";
 import { RowReclaimer } from "./level-reclaim.ts";
 import { levelFiles } from "../needed-files.ts";
+import { ReclaimPace } from "./reclaim-pace.ts";
 import { ValueCopier } from "./value-copier.ts";
 import { ValueLog } from "./value-log.ts";
 import type { ValueLogOptions } from "./value-log.ts";
@@ -201,6 +208,7 @@ class LevelEngine implements Engine {
   #reclaiming: Promise<number> | undefined;
   readonly #rows: RowReclaimer;
   readonly #copier: ValueCopier;
+  readonly #pace = new ReclaimPace();
   readonly #views = new Set<ViewPoint>();
 
   constructor(
@@ -263,7 +271,9 @@ class LevelEngine implements Engine {
   }
 
   write(batch: readonly BatchOperation[], options: { readonly sync: boolean }): Promise<void> {
-    return this.#alone(() => this.#write(batch, options.sync));
+    const write = (): Promise<void> => this.#alone(() => this.#write(batch, options.sync));
+    const logged = batch.filter(goesToValueLog).map(({ value }) => value);
+    return this.#pace.before(totalLength(logged))?.then(write) ?? write();
   }
 
   /** Does one thing that writes after the other; the first failure is the last. */
@@ -349,6 +359,7 @@ class LevelEngine implements Engine {
         isHeld: (file) => [...this.#views].some(({ lastFile }) => file <= lastFile),
         isStopped: () => this.#isStopped(),
         isPressing,
+        pace: this.#pace,
         keptBytes,
       });
       wonBytes = reclaimed.wonBytes;

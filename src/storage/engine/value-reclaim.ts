@@ -24,6 +24,7 @@ import { keyOf, nameOf } from "./key-names.ts";
 import { restSince } from "./level-reclaim.ts";
 import { isPointer } from "./level-reader.ts";
 import type { StoredRow } from "./level-reader.ts";
+import type { ReclaimPace } from "./reclaim-pace.ts";
 
 /** Of all files together, what may stay dead. */
 const deadShareMax = 1 / 8;
@@ -59,6 +60,7 @@ export interface ReclaimedStore {
   isStopped(): boolean;
   /** Whether more is dead than should be: then the pass does not pause. */
   isPressing(): boolean;
+  readonly pace: ReclaimPace;
   /** What may stay dead beyond the usual share. */
   readonly keptBytes: number;
 }
@@ -218,7 +220,9 @@ async function clearFiles(store: ReclaimedStore, files: readonly CountedFile[]):
     return 0;
   }
   const isDead = ({ keys }: CountedFile): boolean => keys?.length === 0;
+  using _ = store.pace.begin(() => store.isPressing());
   let wonBytes = await forget(store, files.filter(isDead));
+  store.pace.noteCleared(wonBytes);
   for (const file of files.filter((each) => !isDead(each))) {
     // A view may have been opened since the files were chosen.
     if (!mayClear(store, file)) {
@@ -242,6 +246,7 @@ async function copyValues(store: ReclaimedStore, file: CountedFile): Promise<voi
     const startedMs = performance.now();
     const some = keys.slice(from, from + step).map(rowOf);
     await store.rewrite(some);
+    store.pace.noteCleared((deadBytesOf(file) * some.length) / keys.length);
     if (!store.isPressing()) {
       await restSince(startedMs);
     }

@@ -9,6 +9,7 @@ import type { StoredRow } from "../../../src/storage/engine/level-reader.ts";
 import { reclaimValues } from "../../../src/storage/engine/value-reclaim.ts";
 import type { ReclaimedStore } from "../../../src/storage/engine/value-reclaim.ts";
 import { chosenSeed } from "../../support/seed.ts";
+import { ReclaimPace } from "../../../src/storage/engine/reclaim-pace.ts";
 
 const valueBytes = 1000;
 const fullBytes = 50 * valueBytes;
@@ -16,6 +17,7 @@ const keyCount = 400;
 
 class ModelStore implements ReclaimedStore {
   keptBytes = 0;
+  readonly pace = new ReclaimPace();
   readonly #rng: SeededRng;
   readonly #sizes = new Map<number, number>();
   #last = 0;
@@ -153,6 +155,38 @@ test("a pass gains on writes that fill more than a file between two of its steps
     sizes.push(store.sizeBytes);
   }
   expect(Math.max(...sizes)).toBeLessThan(20 * fullBytes);
+});
+
+test.each([
+  [true, 3],
+  [false, 0],
+])("when it is pressing (%s), a large write waits for %i steps", async (isPressed, stepsMin) => {
+  const store = makeStore(1);
+  store.isPressed = isPressed;
+  const rewrite = store.rewrite.bind(store);
+  const rewriting = vi.spyOn(store, "rewrite");
+  let waited: Promise<number> | undefined;
+  rewriting.mockImplementationOnce((rows) => {
+    const paid = store.pace.before(2 * fullBytes);
+    waited = paid?.then(() => rewriting.mock.calls.length) ?? Promise.resolve(0);
+    return rewrite(rows);
+  });
+  await reclaimValues(store);
+  expect(await waited).toBeOneOf([stepsMin, Math.ceil(1.3 * stepsMin)]);
+  expect(rewriting.mock.calls.length).toBeGreaterThan(5);
+  expect(store.pace.before(fullBytes)).toBeUndefined();
+});
+
+test("a write waits no longer than the pass lasts", async () => {
+  const store = makeStore(1);
+  store.isPressed = true;
+  let paid: Promise<void> | undefined;
+  vi.spyOn(store, "rewrite").mockImplementationOnce(async () => {
+    paid = store.pace.before(Number.MAX_SAFE_INTEGER);
+    throw new Error("the disk has failed");
+  });
+  await expect(reclaimValues(store)).rejects.toThrow("the disk has failed");
+  await expect(paid).resolves.toBeUndefined();
 });
 
 /** The file that is being written is the deadest. Its one key is the last of all rows. */
