@@ -1,7 +1,7 @@
-// npm run bench:large: one member that holds far more than its memory budget. What it keeps
+// npm run bench:large-etcd: one member that holds far more than its memory budget. What it keeps
 // resident, how long a start takes, and whether its hot set reads as fast as in a small store.
 //
-//   npm run bench:large -- --keys=10000000 --value-bytes=256 --hot=20000 --json
+//   npm run bench:large-etcd -- --keys=10000000 --value-bytes=256 --hot=20000 --json
 
 import { parseArgs } from "node:util";
 import { readArguments } from "../../test/support/read-arguments.ts";
