@@ -1,26 +1,27 @@
-// npm run bench:recovery: backups and starts after a kill, of one member whose keys were
-// overwritten at random just before. Nearly all pages of its index are unwritten then.
+// npm run bench:recovery: backups, restores, a new member's catching up and starts after a kill, of
+// one member whose keys were overwritten at random just before.
 //
 //   npm run bench:recovery -- --keys=3000000 --stores=quorate,etcd,redis-keys
 
-import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs, promisify } from "node:util";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { KvClient } from "../../test/support/kv-client.ts";
 import { readArguments } from "../../test/support/read-arguments.ts";
 import { closedLoop } from "../load/closed-loop.ts";
 import { median, systemNames } from "../harness/measure.ts";
 import { redisBenchmark } from "../redis/redis-benchmark.ts";
 import { System, type SystemName } from "../harness/systems.ts";
 import { compact, fill, put } from "../etcd/workloads.ts";
+import { catchUp, restoreBackup, saveBackup } from "./copies.ts";
 
 const valueBytes = 100;
 const overwrites = 400_000;
 /** Of one round of the load that runs beside a backup. */
 const roundWrites = 10_000;
-const backupSecondsMax = 600;
-const client = new URL("../../dist/cli/quoratectl.js", import.meta.url).pathname;
+const flags = ["--memory-budget=1GiB"];
 
 interface Store {
   readonly system: SystemName;
@@ -55,33 +56,44 @@ const stores = new Map<string, Store>([
   ],
 ]);
 
-async function saveBackup({ endpoints }: System): Promise<void> {
-  const directory = await mkdtemp(join(tmpdir(), "bench-backup-"));
-  try {
-    const words = [`--endpoints=${endpoints[0]}`, "snapshot", "save", join(directory, "backup.db")];
-    await promisify(execFile)(process.execPath, [client, ...words], {
-      timeout: backupSecondsMax * 1_000,
-    });
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+/** Adds to the note of `work` how long it has held up another client's write at most. */
+async function probed({ endpoints }: System, work: Promise<string>): Promise<string> {
+  const client = new KvClient(endpoints[0] as string);
+  let isDone = false;
+  let longestMs = 0;
+  const probe = async (): Promise<void> => {
+    for (; !isDone; await sleep(20)) {
+      const sinceMs = performance.now();
+      await client.put("probe", "", 60_000);
+      longestMs = Math.max(longestMs, performance.now() - sinceMs);
+    }
+    client.close();
+  };
+  const [note] = await Promise.all([work.finally(() => (isDone = true)), probe()]);
+  return `${note}, longest put ${longestMs.toFixed(0)} ms`;
 }
 
-/** Prints how long `work` takes, and the resident memory before it and at its peak. */
+/** Prints how long `work` takes, the member's memory before it and at its peak, and its note. */
 async function report(system: System, name: string, work: () => Promise<unknown>): Promise<void> {
   const residentMiB = (): number => Math.round(system.usage().residentBytes / 2 ** 20);
   const samples = [residentMiB()];
   const sampler = setInterval(() => samples.push(residentMiB()), 50);
   const sinceMs = performance.now();
-  await work().finally(() => clearInterval(sampler));
+  const note = await work().finally(() => clearInterval(sampler));
   const seconds = ((performance.now() - sinceMs) / 1_000).toFixed(1);
-  console.log(`  ${name}: ${seconds} s, from ${samples[0]} to ${Math.max(...samples)} MiB`);
+  const memory = `from ${samples[0]} to ${Math.max(...samples)} MiB`;
+  console.log(`  ${name}: ${seconds} s, ${memory}${typeof note === "string" ? `, ${note}` : ""}`);
 }
 
-async function measure(store: Store, system: System, keys: number): Promise<void> {
+async function measure(
+  store: Store,
+  system: System,
+  keys: number,
+  directory: string,
+): Promise<void> {
   await store.fill(system, keys);
   const alone = await store.overwrite(system, keys, overwrites);
-  await report(system, "backup", () => saveBackup(system));
+  await report(system, "backup", () => probed(system, saveBackup(system, directory)));
   const rates: number[] = [];
   let isSaved = false;
   const write = async (): Promise<void> => {
@@ -89,7 +101,7 @@ async function measure(store: Store, system: System, keys: number): Promise<void
       rates.push(await store.overwrite(system, keys, roundWrites));
     }
   };
-  const saved = report(system, "backup beside writes", () => saveBackup(system));
+  const saved = report(system, "backup beside writes", () => saveBackup(system, directory));
   await Promise.all([saved.finally(() => (isSaved = true)), write()]);
   console.log(
     `  writes a second: ${median(rates).toFixed(0)} beside it, ${alone.toFixed(0)} alone`,
@@ -99,6 +111,10 @@ async function measure(store: Store, system: System, keys: number): Promise<void
   if (store.system === "quorate") {
     await system.halt("SIGKILL");
     await report(system, "the same with 128 MiB", () => system.launch(["--memory-budget=128MiB"]));
+    await system.halt("SIGTERM");
+    await system.launch();
+    await report(system, "restore", () => restoreBackup(directory));
+    await report(system, "new member", () => probed(system, catchUp(system, directory, flags)));
   }
 }
 
@@ -116,9 +132,10 @@ for (const name of values.stores.split(",")) {
     throw new Error(`no such store; there are: ${[...stores.keys()].join(", ")}`);
   }
   console.log(name);
-  const system = await System.start(store.system, 1, { flags: ["--memory-budget=1GiB"] });
+  const system = await System.start(store.system, 1, { flags });
+  await using directory = await mkdtempDisposable(join(tmpdir(), "bench-copies-"));
   try {
-    await measure(store, system, Number(values.keys));
+    await measure(store, system, Number(values.keys), directory.path);
   } finally {
     await system.stop();
   }
