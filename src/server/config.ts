@@ -163,8 +163,8 @@ export const memoryBudgetBytesMin = memoryBudgetBytesDefault / 16;
 export const electionTimeoutMsMax = 50_000;
 /** The quota when none is given, bytes (etcd's DefaultQuotaBytes). */
 export const quotaBytesDefault = 2 * 1024 * 1024 * 1024;
-/** Values of the most that etcd recommends for a request, plus their keys. */
-export const operationSizeBytesDefault: number = 10 * 1024 * 1024 + 64 * 1024;
+/** A transaction of a million short commands, or a value of 60 MiB with its key. */
+export const operationSizeBytesDefault: number = 60 * 1024 * 1024 + 64 * 1024;
 
 /**
  * A stream for each watch that a member may have.

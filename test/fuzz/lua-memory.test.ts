@@ -7,7 +7,7 @@ import { SeededRng, utf8 } from "../../src/base/index.ts";
 import { ErrorReply, MapReply, type Reply } from "../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../src/protocols/redis/scripting/engine.ts";
 import { LuaHeap } from "../../src/protocols/redis/scripting/lua-heap.ts";
-import { Work } from "../../src/state/keyspace/index.ts";
+import { noWorkLimits, Work } from "../../src/state/keyspace/index.ts";
 import { drawLuaCall } from "../protocols/redis/compare/lua-calls.ts";
 import { chosenSeed } from "../support/seed.ts";
 
@@ -85,7 +85,7 @@ function guardHeap(filling: number): Disposable {
 function run(engine: LuaEngine, script: string, filling: number): Reply {
   using _ = guardHeap(filling);
   const work = new Work();
-  work.allow(stepsMax);
+  work.allow({ ...noWorkLimits, steps: stepsMax });
   const text = utf8(script);
   const call = (): Reply => [1, [null, "OK"], new MapReply([text.subarray(0, 9), [2]])];
   const host = { random: () => 0.5, knows: () => true, permits: () => true, took: () => {} };

@@ -94,7 +94,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "redis note read": 150,
   "redis job added": 1_000,
   "redis job pending": 500,
-  "redis result stored in steps": 400,
+  "redis union stored": 300,
   "redis reply compared": 5_000,
   "redis data compared": 5_000,
   "redis script found": 3_000,

@@ -54,7 +54,7 @@ export const memberFlags: readonly Flag[] = [
     "uint",
     "1572864",
     "works",
-    "Largest request, bytes; unless set, 10 MiB for Redis clients. A cluster takes 63 MiB at most.",
+    "Largest request, bytes; unless set, 60 MiB for Redis clients. A cluster takes 63 MiB at most.",
   ),
   row(
     "max-concurrent-streams",

@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { ReauthorizedWrites, type Admission } from "../../admission/index.ts";
-import type { Clock, MetricsRegistry } from "../../base/index.ts";
+import { type Clock, type MetricsRegistry, Semaphore } from "../../base/index.ts";
 import { budgets, type ConnectionBound } from "../../net/listener/index.ts";
 import { AclLog } from "./acl/acl-log.ts";
 import { DenialRecorder } from "./admin/acl/denials.ts";
@@ -79,6 +79,7 @@ export function createServices(options: RedisOptions): Context {
     reauthorizedWrites: new ReauthorizedWrites(node),
     executor,
     commands,
+    longTransactions: new Semaphore(1),
     outage,
     topology,
     failovers: new FailoverNotifier(node, topology, clock),

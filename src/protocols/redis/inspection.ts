@@ -4,7 +4,8 @@
 import { type Caller, fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
 import { waitingCommands } from "./admin/commands.ts";
 import type { CommandRunner, DataCommand } from "./executor/contract.ts";
-import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./resp/reply.ts";
+import { ErrorReply, type Reply } from "./resp/reply.ts";
+import { BulkStrings } from "./resp/bulk-strings.ts";
 
 export interface InspectedKey {
   readonly name: Uint8Array;
@@ -163,7 +164,9 @@ const readers: Readonly<
     size: ask("xlen", key),
     content: ask("xrevrange", key, after === "" ? "+" : `(${after}`, "-", "COUNT", String(rowsMax)),
     parse: (reply) => {
-      const entries = reply as readonly (readonly [Uint8Array, readonly Uint8Array[]])[];
+      // A key that has gone meanwhile has a plain array.
+      const items = reply instanceof BulkStrings ? reply.items : [];
+      const entries = items as readonly (readonly [Uint8Array, readonly Uint8Array[]])[];
       const last = entries.length < rowsMax ? undefined : entries.at(-1)?.[0];
       return {
         rows: entries.map(([id, fields]) => [id, ...fields]),
@@ -208,9 +211,8 @@ function ranked(
     size,
     content: range(String(from), String(from + rowsMax - 1)),
     parse: (reply) => {
-      const isScored = reply instanceof PairsReply;
-      const items = isScored ? reply.items : (reply as readonly Reply[]);
-      const rows = inRows(items.map(bytesOf), isScored ? 2 : 1);
+      const { items, shape } = reply as BulkStrings;
+      const rows = inRows(items as readonly Uint8Array[], shape === "scores" ? 2 : 1);
       return { rows, next: rows.length < rowsMax ? undefined : String(from + rowsMax) };
     },
   };
@@ -220,10 +222,6 @@ function inRows(items: readonly Uint8Array[], width: number): Uint8Array[][] {
   return Array.from({ length: items.length / width }, (_, at) =>
     items.slice(at * width, (at + 1) * width),
   );
-}
-
-function bytesOf(item: Reply): Uint8Array {
-  return item instanceof DoubleReply ? utf8(String(item.value)) : (item as Uint8Array);
 }
 
 /** The text of a simple string. */

@@ -75,6 +75,7 @@ function definitionOf(operation: Operation): CommandDefinition<unknown> {
       };
       const { value, next } = transactInParts(
         data,
+        features.value,
         (transaction, parts) => operation.execute(transaction, request, parts, context),
         (failure) => operation.failed(request, failure, part),
         sink,

@@ -120,6 +120,7 @@ export function maintainData(
   const { sweep, bytesLeft } = maintenanceRulesAt(features.value);
   const { value } = transactInParts(
     data,
+    features.value,
     (transaction, parts) => {
       const clock = advanceClock(transaction, request, features.value);
       const keySpace = new KeySpace(transaction, transaction);

@@ -1,6 +1,7 @@
 // The transaction that operations on the data store get. It remembers what the store has thrown,
 // and bounds what one part of an operation may do: until it ends, the member does nothing else.
 
+import { release03Level } from "../../base/index.ts";
 import type {
   Presence,
   ReadAhead,
@@ -13,10 +14,11 @@ import { TooMuchWork } from "../keyspace/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
 /**
- * Records that one part of an operation may read: about half a second.
+ * Records that one part of an operation may read: some ten seconds.
  * @limit redis: Records that a write or script reads; a change counts twice. It is rolled back.
  */
-export const readRecordsMax = 600_000;
+const readRecordsMax = 20_000_000;
+const release02RecordsMax = 600_000;
 /** And several parts together, before it yields: a millisecond or two. */
 const togetherRecordsMax = 2_000;
 /** And in one entry of the log, before other entries are applied: some twenty milliseconds. */
@@ -29,18 +31,24 @@ const readsPerWrite = 2;
  */
 const readAheadBytesMax = 450_000_000;
 
+export function recordsMaxAt(featureLevel: number): number {
+  return featureLevel < release03Level ? release02RecordsMax : readRecordsMax;
+}
+
 export class GuardedTransaction implements DataTransaction {
   readonly onWork: DataTransaction["onWork"];
   readonly #inner: DataTransaction;
-  #allowed = readRecordsMax;
-  #left = readRecordsMax;
+  readonly #recordsMax: number;
+  #allowed: number;
+  #left: number;
   /** Of the parts before this one. */
   #spent = 0;
   #unreportedRecords = 0;
   #thrown: unknown;
   #readAhead: ReadAhead | undefined;
 
-  constructor(inner: DataTransaction, onWork = inner.onWork) {
+  constructor(inner: DataTransaction, recordsMax: number, onWork = inner.onWork) {
+    this.#recordsMax = this.#allowed = this.#left = recordsMax;
     this.onWork = onWork;
     this.#inner = inner;
   }
@@ -65,9 +73,9 @@ export class GuardedTransaction implements DataTransaction {
    */
   beginPart(isBrief = false): boolean {
     this.#spent += this.#allowed - this.#left;
-    this.#allowed = isBrief ? entryRecordsMax : readRecordsMax;
+    this.#allowed = isBrief ? entryRecordsMax : this.#recordsMax;
     this.#left = this.#allowed;
-    return this.#spent < readRecordsMax / 2;
+    return this.#spent < this.#recordsMax / 2;
   }
 
   /** Whether it should yield before the next part. */
@@ -114,15 +122,19 @@ export class GuardedTransaction implements DataTransaction {
   }
 
   /** Counts first what may be beyond the bound. */
+  #expectRows(start: Uint8Array, end: Uint8Array, limit: number): void {
+    if (limit >= this.#left) {
+      this.expect(1 + Math.min(limit, this.#countUnbound(start, end)), 0);
+    }
+  }
+
   #list<T>(
     start: Uint8Array,
     end: Uint8Array,
     limit: number,
     call: (inner: DataTransaction) => readonly T[],
   ): readonly T[] {
-    if (limit >= this.#left) {
-      this.expect(1 + Math.min(limit, this.#countUnbound(start, end)), 0);
-    }
+    this.#expectRows(start, end, limit);
     let list: readonly T[];
     try {
       list = call(this.#inner);
@@ -228,29 +240,24 @@ export class GuardedTransaction implements DataTransaction {
     return result;
   }
 
-  /**
-   * What it shows must not be written before it returns. A dry run has none: it lists rows, and
-   * notes what it misses.
-   */
-  get visit(): DataTransaction["visit"] {
-    return this.#inner.visit === undefined ? undefined : this.#visit;
-  }
-
-  #visit(...query: Parameters<NonNullable<DataTransaction["visit"]>>): void {
+  visit(...query: Parameters<DataTransaction["visit"]>): void {
     const [start, end, limit, isReverse, wantsValues, visitor] = query;
-    this.#spend(1 + Math.min(limit, this.#countUnbound(start, end)));
+    this.#expectRows(start, end, limit);
+    let rowCount = 0;
     let isInVisitor = false;
     const show: RowVisitor = (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+      rowCount++;
       isInVisitor = true;
       visitor(key, keyStart, keyEnd, value, valueStart, valueEnd);
       isInVisitor = false;
     };
     try {
-      this.#inner.visit?.(start, end, limit, isReverse, wantsValues, show);
+      this.#inner.visit(start, end, limit, isReverse, wantsValues, show);
     } catch (error) {
       // The visitor belongs to the operation. As an error of the store it would stop all members.
       throw isInVisitor ? error : this.#noted(error);
     }
+    this.#spend(1 + rowCount);
   }
 
   put(key: Uint8Array, value: Uint8Array): boolean {

@@ -122,7 +122,7 @@ export class RecordingTransaction implements DataTransaction {
   ): void {
     const count = this.#bounded(limit);
     this.#try(
-      () => this.#values.visit?.(start, end, count, isReverse, wantsValues, visitor),
+      () => this.#values.visit(start, end, count, isReverse, wantsValues, visitor),
       undefined,
     );
   }

@@ -1,12 +1,11 @@
 // Many byte strings packed end to end in one buffer. An array for each would take ten times the
 // memory, and more time than all other work on them.
 
-import { putPart } from "../../base/index.ts";
+import { newBytes, putPart } from "../../base/index.ts";
 import type { TakePart } from "./data-store.ts";
 
 export class ByteRun {
-  bytes: Uint8Array = new Uint8Array(4096);
-  /** No plain array: one of ten million takes some tenths of a second to grow. */
+  bytes: Uint8Array = newBytes(512);
   #ends = new Uint32Array(16);
   #count = 0;
   #end = 0;
@@ -46,12 +45,15 @@ export class ByteRun {
     return this.bytes.subarray(this.startOf(index), this.endOf(index));
   }
 
-  /** Returns its length. */
-  show(index: number, take: TakePart): number {
-    const start = this.startOf(index);
-    const end = this.endOf(index);
-    take(this.bytes, start, end);
-    return end - start;
+  show(index: number, take: TakePart): void {
+    take(this.bytes, this.startOf(index), this.endOf(index));
+  }
+
+  /** With a view of each. */
+  forEach(take: (bytes: Uint8Array, index: number) => void): void {
+    for (let index = 0; index < this.#count; index++) {
+      take(this.at(index), index);
+    }
   }
 
   /** Keeps the first `count`. Views of the others become invalid. */
@@ -69,6 +71,11 @@ export class ByteRun {
     const ownEnd = this.endOf(index);
     return compareParts(this.bytes, this.startOf(index), ownEnd, bytes, start, end);
   }
+}
+
+/** The indexes below `count` in order. Those that compare as equal stay as they are. */
+export function sortedIndexes(count: number, compare: (a: number, b: number) => number): number[] {
+  return Array.from({ length: count }, (_, index) => index).sort(compare);
 }
 
 /** As `compareBytes`. */

@@ -29,6 +29,9 @@ import {
 } from "./records.ts";
 import type { Cas, StringMetadata } from "./strings/string-metadata.ts";
 
+/** A key in use takes the memory of so many elements. */
+const elementsPerKey = 3;
+
 /** A key holds another type than what was asked for. */
 export class WrongTypeError extends Error {
   override name = "WrongTypeError";
@@ -116,6 +119,7 @@ export class Database {
       }
     }
     this.#store.work.keep(1, key.length);
+    this.#store.work.hold(elementsPerKey - 1);
     const head = headKey(this.space, hash, key);
     const made = new KeyEntry(this.#store, head, this.#expiredMs, wantsValue);
     this.#lastHash = hash;
@@ -408,7 +412,7 @@ export class Database {
    */
   scan(cursor: number, limit: number, pattern?: NamePattern, step = 1): ScannedKeys {
     this.#flushUsed();
-    if (this.#store.isReadOnly && this.#reader.visit !== undefined) {
+    if (this.#store.isReadOnly) {
       return this.#scanInPlace(cursor, limit, step, pattern);
     }
     const end = headBound(this.space, hashEnd);
@@ -446,7 +450,7 @@ export class Database {
       }
     };
     const visit = (start: Uint8Array, endHash: number, countMax: number): void =>
-      this.#reader.visit?.(start, headBound(this.space, endHash), countMax, false, false, take);
+      this.#reader.visit(start, headBound(this.space, endHash), countMax, false, false, take);
     visit(headBound(this.space, cursor), hashEnd, limit);
     const next = last === undefined ? hashEnd : cursorBehind(last, step);
     if (last !== undefined) {

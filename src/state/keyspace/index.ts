@@ -16,17 +16,15 @@
 // - A transaction keeps the keys that it uses as objects and writes each once, in the end.
 // - Elements and bytes are counted as they are used, so that a command can be bounded (work.ts).
 
-export { ByteRun } from "./byte-run.ts";
+export { ByteRun, sortedIndexes } from "./byte-run.ts";
 export * from "./expiry/clock.ts";
 export type { Collection, ElementSearch, Matches } from "./collections/collection.ts";
-export type { CollectionRow } from "./collections/collection-rows.ts";
 export { Database, type OnUse, type ScannedKeys, WrongTypeError } from "./database.ts";
-export { NumberList } from "./number-list.ts";
 export { hashOf, settingsKey } from "./records.ts";
 export * from "./expiry/eviction.ts";
 export * from "./expiry/expiring-keys.ts";
 export type { DataReader, DataWriter, TakePart } from "./data-store.ts";
-export type { HashField, HashFields, PlacedField } from "./collections/hash-fields.ts";
+export type { HashField, HashFields } from "./collections/hash-fields.ts";
 export { type CollectionType, type DataType, dataTypes } from "./key-record.ts";
 export {
   roundingMs,
@@ -42,17 +40,15 @@ export { ListElements } from "./collections/list-elements.ts";
 export { joinedBytesMax, stringChunkBytes, type StringPart } from "./strings/long-string.ts";
 export * from "./expiry/maintenance.ts";
 export { packedElementsMax } from "./collections/packed-map.ts";
-export { positionAfter } from "./collections/positions.ts";
 export { anyHash, discardOf } from "./reservations.ts";
 export * from "./collections/scored-members.ts";
 export {
   type Algebra,
-  isWorthMerging,
   isWorthReadingAll,
-  MergedMembers,
+  mergeMembers,
 } from "./collections/merged-members.ts";
-export { rowOfSetMember, SetMembers, unionOf } from "./collections/set-members.ts";
-export { IntersectionCount } from "./collections/intersection-count.ts";
+export { SetMembers } from "./collections/set-members.ts";
+export { ScoredRun, type TakeMember } from "./collections/scored-run.ts";
 export { GroupCosts } from "./streams/stream-costs.ts";
 export {
   encodeFields,
@@ -74,7 +70,7 @@ export type { Visit } from "./collections/visit.ts";
 export { removedBytesMax } from "./expiry/removal-budget.ts";
 export { ClockBehind, type ExpiryHorizon } from "./expiry/expiry-horizon.ts";
 export { Abort } from "./abort.ts";
-export { TooMuchWork, Work } from "./work.ts";
+export { noWorkLimits, TooMuchWork, Work, type WorkLimits } from "./work.ts";
 export {
   type Cas,
   casOf,

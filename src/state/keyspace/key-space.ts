@@ -34,7 +34,7 @@ export const commonDatabase: number = databasesMax;
 export const scriptDatabase: number = databasesMax + 1;
 /** And one for their libraries of functions. */
 export const functionDatabase: number = databasesMax + 2;
-/** And one for commands in progress: blocked clients, and the staging keys of large results. */
+/** And one for commands in progress: such as those of blocked clients. */
 export const transientDatabase: number = databasesMax + 3;
 const databaseCount = databasesMax + 4;
 

@@ -11,7 +11,7 @@ import { storedKeyBytesMax } from "../../base/index.ts";
 const stepsPerElement = 20;
 const stepsPerComparison = 18;
 /** Bytes that are compared, hashed or copied in a step. */
-const readBytesPerStep = 8;
+export const readBytesPerStep = 8;
 /** Bytes that stay in memory until the command has ended count for more. */
 const keptBytesPerStep = 4;
 
@@ -23,12 +23,30 @@ export class TooMuchWork extends Error {
   override name = "TooMuchWork";
 }
 
+export interface WorkLimits {
+  readonly steps: number;
+  /** The part of them that bytes may take. */
+  readonly byteSteps: number;
+  /** Elements that stay in memory, at about a hundred bytes each. */
+  readonly heldElements: number;
+}
+
+export const noWorkLimits: WorkLimits = {
+  steps: Number.POSITIVE_INFINITY,
+  byteSteps: Number.POSITIVE_INFINITY,
+  heldElements: Number.POSITIVE_INFINITY,
+};
+
 export class Work {
   /** Of all commands so far. */
   steps = 0;
   /** The one at which Redis commands are executed; 0 for all other work. */
   featureLevel = 0;
   #stepsMax = Number.POSITIVE_INFINITY;
+  #byteSteps = 0;
+  #byteStepsMax = Number.POSITIVE_INFINITY;
+  #heldElements = 0;
+  #heldElementsMax = Number.POSITIVE_INFINITY;
   readonly #onWork: (() => void) | undefined;
   #unreportedSteps = 0;
 
@@ -51,7 +69,13 @@ export class Work {
 
   /** `read` throws for more. */
   get readableBytes(): number {
-    return (this.#stepsMax - this.steps + 1) * readBytesPerStep;
+    const steps = Math.min(this.#stepsMax - this.steps, this.#byteStepsMax - this.#byteSteps);
+    return (steps + 1) * readBytesPerStep;
+  }
+
+  /** `hold` throws for more. */
+  get holdableElements(): number {
+    return this.#heldElementsMax - this.#heldElements;
   }
 
   /** `compare` throws for so many. */
@@ -59,9 +83,16 @@ export class Work {
     return Math.ceil((this.#stepsMax - this.steps + 1) / stepsPerComparison);
   }
 
-  /** Limits what follows to so many steps. */
-  allow(steps: number): void {
+  /** Limits what follows. */
+  allow({ steps, byteSteps, heldElements }: WorkLimits): void {
     this.#stepsMax = this.steps + steps;
+    this.#byteStepsMax = this.#byteSteps + byteSteps;
+    this.#heldElementsMax = this.#heldElements + heldElements;
+  }
+
+  /** Whether all commands so far have stayed below the limits together. */
+  isBelow({ steps, byteSteps, heldElements }: WorkLimits): boolean {
+    return this.steps < steps && this.#byteSteps < byteSteps && this.#heldElements < heldElements;
   }
 
   /** Throws TooMuchWork, as do the methods below. */
@@ -71,6 +102,22 @@ export class Work {
       throw new TooMuchWork("a command takes too many steps");
     }
     this.report(steps);
+  }
+
+  #spendOn(elementSteps: number, byteSteps: number): void {
+    this.#byteSteps += byteSteps;
+    if (this.#byteSteps > this.#byteStepsMax) {
+      throw new TooMuchWork("a command uses too many bytes");
+    }
+    this.spend(elementSteps + byteSteps);
+  }
+
+  /** So many elements stay in memory until the command has ended. */
+  hold(elements: number): void {
+    this.#heldElements += elements;
+    if (this.#heldElements > this.#heldElementsMax) {
+      throw new TooMuchWork("a command holds too many elements");
+    }
   }
 
   /** Also for steps that have a bound of their own. */
@@ -84,16 +131,17 @@ export class Work {
 
   /** So many elements are looked at, which have so many bytes together. */
   read(elements: number, bytes: number): void {
-    this.spend(elements * stepsPerElement + Math.floor(bytes / readBytesPerStep));
+    this.#spendOn(elements * stepsPerElement, Math.floor(bytes / readBytesPerStep));
   }
 
   /** The same for elements that are only compared, where they lie. */
   compare(elements: number, bytes: number): void {
-    this.spend(elements * stepsPerComparison + Math.floor(bytes / readBytesPerStep));
+    this.#spendOn(elements * stepsPerComparison, Math.floor(bytes / readBytesPerStep));
   }
 
   /** As `read`, for what is made of far fewer bytes: of a dump, or of an entry of a stream. */
   unpack(elements: number, bytes: number): void {
+    this.hold(elements);
     this.read(elements, bytes);
   }
 
@@ -113,6 +161,7 @@ export class Work {
 
   /** As `read`, for what is written or becomes part of a reply. */
   keep(elements: number, bytes: number): void {
-    this.spend(elements * stepsPerElement + Math.floor(bytes / keptBytesPerStep));
+    this.hold(elements);
+    this.#spendOn(elements * stepsPerElement, Math.floor(bytes / keptBytesPerStep));
   }
 }

@@ -82,18 +82,16 @@ export interface DataReader {
   search(query: SearchQuery): SearchResult;
   /**
    * Visits the rows without allocating anything for them: the cheapest way through very many.
-   * Values are read if `wantsValues`.
+   * Values are read if `wantsValues`. The visitor must not use the store.
    */
-  readonly visit?:
-    | ((
-        start: Uint8Array,
-        end: Uint8Array,
-        limit: number,
-        isReverse: boolean,
-        wantsValues: boolean,
-        visitor: RowVisitor,
-      ) => void)
-    | undefined;
+  visit(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    wantsValues: boolean,
+    visitor: RowVisitor,
+  ): void;
 }
 
 /**

@@ -10,9 +10,9 @@ export class EntryCopies {
   bytes: Uint8Array = emptyBytes;
   #end = 0;
 
-  /** Returns where the copy begins in `bytes`. */
-  add(page: Uint8Array, entry: number): number {
-    const length = endOf(page, entry) - entry;
+  /** Copies it up to `end`, and returns where the copy begins in `bytes`. */
+  add(page: Uint8Array, entry: number, end: number = endOf(page, entry)): number {
+    const length = end - entry;
     if (this.#end + length > this.bytes.length) {
       this.bytes = new Uint8Array(Math.max(chunkBytes, length));
       this.#end = 0;

@@ -73,6 +73,8 @@ export class Page extends Block {
   #isSealed = true;
   /** As in `Frames.give`. */
   #lease = -1;
+  /** Where the last search ended. */
+  #hint = 0;
 
   constructor(id: number, stamp: number, height: number, frames: Frames) {
     super(id, stamp, emptyBytes);
@@ -117,8 +119,9 @@ export class Page extends Block {
     // What the key shares with both borders it shares with all between them.
     let lowShared = 0;
     let highShared = 0;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
+    // Mostly the last key comes again, or its neighbour. Two probes settle both cases.
+    let middle = Math.max(low, Math.min(this.#hint, high - 1));
+    for (let isFirst = true; low < high; isFirst = false) {
       const entry = this.entryAt(middle);
       let length = bytes[entry + 2] as number;
       let start = entry + 3;
@@ -135,6 +138,7 @@ export class Page extends Block {
       const order =
         at < end ? (key[at] as number) - (bytes[start + at] as number) : key.length - length;
       if (order === 0) {
+        this.#hint = middle;
         return middle;
       }
       if (order > 0) {
@@ -144,7 +148,9 @@ export class Page extends Block {
         high = middle;
         highShared = at;
       }
+      middle = !isFirst ? (low + high) >>> 1 : order > 0 ? low : high - 1;
     }
+    this.#hint = low;
     return ~low;
   }
 

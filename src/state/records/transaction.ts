@@ -26,7 +26,7 @@ export class Transaction extends TreeReader implements RecordTransaction {
   readonly #inlineBytesMax: number;
   readonly #copies = new EntryCopies();
   #revision = 0;
-  /** For each write the entry that was there; or the complement of the new one, if none was. */
+  /** For each write the entry that was there; or the complement of the new key, if none was. */
   #undoBytes: Uint8Array[] = [];
   #undoEntries: number[] = [];
   /** Ids of large values. */
@@ -73,7 +73,7 @@ export class Transaction extends TreeReader implements RecordTransaction {
       writeApart(bytes, payload, revision, id, value);
     }
     if (found < 0) {
-      this.#undoEntries.push(~this.#copy(bytes, entry));
+      this.#undoEntries.push(~this.#copy(bytes, entry, payload));
     }
     this.#totals.count(bytes, entry, 1);
     writer.finishPut();
@@ -106,8 +106,8 @@ export class Transaction extends TreeReader implements RecordTransaction {
     }
   }
 
-  #copy(bytes: Uint8Array, entry: number): number {
-    const copy = this.#copies.add(bytes, entry);
+  #copy(bytes: Uint8Array, entry: number, end?: number): number {
+    const copy = this.#copies.add(bytes, entry, end);
     this.#undoBytes.push(this.#copies.bytes);
     return copy;
   }

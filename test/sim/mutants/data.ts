@@ -58,9 +58,9 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "steps-see-changes",
     bug: "the steps of a long read see what was written between them",
-    file: "src/node/reads/chunked-reads.ts",
-    find: "readTogether(pinned, step)",
-    replace: "readTogether(data, step)",
+    file: "src/state/records/snapshots.ts",
+    find: "this.pinnedBelow = pin.nextId;",
+    replace: "",
     flags: ["--redis"],
   },
   {
@@ -72,28 +72,12 @@ export const dataMutants: readonly Mutant[] = [
     flags: ["--redis"],
   },
   {
-    name: "draft-overwrites",
-    bug: "a large result replaces what was written to its target while it was made",
-    file: "src/protocols/redis/commands/keys/staging.ts",
-    find: ".${database.revisionOf(target)}`;",
-    replace: "`;",
-    flags: ["--redis"],
-  },
-  {
-    name: "step-too-many",
-    bug: "LTRIM in steps removes more than it should",
-    file: "src/protocols/redis/commands/chunks.ts",
-    find: "remove(Math.min(left, most))",
-    replace: "remove(most)",
-    flags: ["--redis"],
-  },
-  {
     name: "entry-skipped",
     bug: "one of some dozen reads of a consumer group skips an entry",
     file: "src/protocols/redis/commands/streams/read.ts",
-    find: "budget.take(entries, group.position.lastId, limit, replyOf);",
+    find: "budget.take(entries, group.position.lastId, limit, rowOf);",
     replace:
-      "budget.take(entries, group.position.lastId, limit, replyOf)" +
+      "budget.take(entries, group.position.lastId, limit, rowOf)" +
       ".slice(entries.state.added % 30 === 0 ? 1 : 0);",
     flags: ["--redis"],
   },

@@ -8,7 +8,6 @@ import type { ScriptClient } from "./script-client.ts";
 import { sum, transfer } from "./script-texts.ts";
 
 const accounts = ["account0", "account1", "account2", "account3"];
-const longAuditTimes = 100;
 /** A pipeline yields after it. */
 const slowScript = "EVAL for\tat=1,200000\tdo\tend 0";
 
@@ -88,15 +87,10 @@ export class Accounts {
   }
 
   async #audit(client: RedisClient): Promise<void> {
-    // Where it is read in chunks, transfers then fall between those of two accounts.
-    const times = client.rng.below(4) === 0 ? longAuditTimes : 1;
-    const named = accounts.flatMap((account) => Array.from({ length: times }, () => account));
-    const { call, done } = client.run(0, `MGET ${named.join(" ")}`);
+    const { call, done } = client.run(0, `MGET ${accounts.join(" ")}`);
     await done;
     if (call.replies !== undefined) {
-      const sums = (call.replies[0] as readonly (string | null)[])
-        .filter((_, at) => at % times === 0)
-        .map(Number);
+      const sums = (call.replies[0] as readonly (string | null)[]).map(Number);
       const all = sums.reduce((total, each) => total + each, 0);
       demand(all === 0, () => `the accounts have ${sums.join(", ")}, together ${all}`);
       this.#marks.hit("redis accounts read");

@@ -5,7 +5,7 @@
 import { type SeededRng, utf8 } from "../../../src/base/index.ts";
 import { isWrite } from "../../../src/protocols/redis/commands/command.ts";
 import { loggedCommands } from "../../../src/protocols/redis/commands/index.ts";
-import { ErrorReply, type Reply } from "../../../src/protocols/redis/resp/reply.ts";
+import type { Reply } from "../../../src/protocols/redis/resp/reply.ts";
 import { families, keyNames, readers, values } from "../../protocols/redis/compare/families.ts";
 import { type Draw, Template, templatesOf } from "../../protocols/redis/compare/templates.ts";
 import { drawLine } from "../../protocols/redis/replicas/workload.ts";
@@ -25,11 +25,9 @@ const unsuited = new RegExp(
   "^(P?TTL|P?EXPIRETIME|OBJECT|XINFO|XPENDING|XCLAIM|XAUTOCLAIM|SPOP|\\w*RAND\\w*|" +
     "KEYS|SCAN|MOVE|SWAPDB|FLUSH\\w*|EVAL\\w*|FCALL\\w*|FUNCTION) |^COPY .* DB |^EXPIRE .* [GL]T",
 );
-/** These deliver fewer entries, where the others run in chunks. */
-const shortened = /^XREADGROUP$/;
 
-/** Few random keys have enough elements for chunking, so these are scheduled separately. */
-const stepped = /store$|^(copy|linsert|lrem|ltrim|zremrange)/;
+/** Few random keys have a record for each element, so these are scheduled separately. */
+const bulk = /store$|^(copy|linsert|lrem|ltrim|zremrange)/;
 /** By the first letter of a key. */
 const fillers: Readonly<Record<string, Template>> = {
   l: new Template("RPUSH KEY <many> {<member>}+"),
@@ -41,8 +39,8 @@ const keys = new Set([...keyNames, "same"]);
 const [general = [], ...ofTypes] = families
   .filter(({ texts }) => !texts.some((text) => text.startsWith("FUNCTION")))
   .map(({ texts }) => texts.flatMap(templatesOf));
-const steppedOfTypes = [general, ...ofTypes]
-  .map((all) => all.filter(({ name }) => stepped.test(name)))
+const bulkOfTypes = [general, ...ofTypes]
+  .map((all) => all.filter(({ name }) => bulk.test(name)))
   .filter((some) => some.length > 0);
 
 /** A dozen of them are too many for one record. */
@@ -85,15 +83,11 @@ export class OwnKeys {
       return;
     }
     if (this.#planned.length === 0) {
-      this.#planned = rng.below(6) === 0 ? this.#planSteps(rng) : [this.#drawLines(rng)];
+      this.#planned = rng.below(6) === 0 ? this.#planBulk(rng) : [this.#drawLines(rng)];
     }
     const lines = (this.#planned.shift() as Words[]).map((line) => this.#withOwnKeys(line));
     const expected = lines.map((line) => this.#execute(line));
-    const [first] = lines as [Words];
-    // Only what is valid is ever refused as too large.
-    const mayTakeSteps =
-      lines.length === 1 && !(expected[0] instanceof ErrorReply) && !shortened.test(first[0]);
-    const { call, done } = client.exchange(databaseIndex, lines, mayTakeSteps);
+    const { call, done } = client.exchange(databaseIndex, lines);
     await done;
     if (!call.isAnswered) {
       this.#turnsLeft = lines.some(changesData) ? 0 : this.#turnsLeft;
@@ -134,8 +128,8 @@ export class OwnKeys {
   }
 
   /** Fills the keys of a command, sends it alone, and reads them. */
-  #planSteps(rng: SeededRng): Words[][] {
-    const line = drawFrom(rng, () => pick(rng, steppedOfTypes));
+  #planBulk(rng: SeededRng): Words[][] {
+    const line = drawFrom(rng, () => pick(rng, bulkOfTypes));
     const used = [...new Set(line)].filter((key) => keys.has(key) && key.charAt(0) in fillers);
     const forEachKey = (wordsOf: (letter: string) => readonly string[]): Words[] =>
       used.map((key) => {

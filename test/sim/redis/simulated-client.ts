@@ -12,12 +12,7 @@ import {
 import type { QuorateNode } from "../../../src/node/index.ts";
 import { BlockedClients } from "../../../src/protocols/redis/blocking/blocked-clients.ts";
 import type { Wait } from "../../../src/protocols/redis/commands/command.ts";
-import { tooLarge } from "../../../src/protocols/redis/commands/limits.ts";
 import type { ScriptEngine } from "../../../src/protocols/redis/commands/scripts/engine.ts";
-import { retryInChunks, type Run } from "../../../src/protocols/redis/executor/chunked/calls.ts";
-import { LargeResults } from "../../../src/protocols/redis/executor/chunked/large-results.ts";
-import { LookupRecorder } from "../../../src/protocols/redis/executor/lookup-recorder.ts";
-import { StateReads } from "../../../src/protocols/redis/executor/state-reads.ts";
 import {
   commands,
   createExecutor,
@@ -50,8 +45,6 @@ function commandOf(databaseIndex: number, [name, ...args]: Words): DataCommand {
 export interface MemberFrontEnd {
   readonly node: QuorateNode;
   readonly data: Executor;
-  /** Sends a few rows in each part. */
-  readonly results: LargeResults;
   readonly blocked: BlockedClients;
 }
 
@@ -76,20 +69,7 @@ export class MemberFrontEnds {
           this.takenLate.add(String((plain(reply) as readonly unknown[])[1]));
         }
       });
-      const reads = new StateReads({
-        node,
-        options: data.options,
-        rng: this.#rng,
-        scripts: scriptRuntimeWith(scripts),
-        lookups: new LookupRecorder(node.keyUsage),
-      });
-      const results = new LargeResults(
-        data.commands,
-        () => data.waitQueues.memberStart,
-        reads,
-        3_000,
-      );
-      frontEnd = { node, data, results, blocked: new BlockedClients(data, process.clock) };
+      frontEnd = { node, data, blocked: new BlockedClients(data, process.clock) };
       this.#frontEnds.set(process, frontEnd);
     }
     return frontEnd;
@@ -142,31 +122,10 @@ export class SimulatedClient implements RedisClient {
       : this.ask(words, async (frontEnd) => [await executeWaiting(frontEnd, command, wait)]);
   }
 
-  /** As if the log had refused it as too large, where it has a way around that. */
-  sendInSteps(databaseIndex: number, words: Words, errors: ExpectedErrors): Asked {
-    const command = commandOf(databaseIndex, words);
-    return this.ask(words, (frontEnd) => this.#inSteps(frontEnd, command), errors);
-  }
-
-  /** A pipeline, or one command as `sendInSteps`. The replies, errors too, are in RESP3. */
-  exchange(databaseIndex: number, lines: readonly Words[], isInSteps: boolean): Asked {
+  /** A pipeline. The replies, errors too, are in RESP3. */
+  exchange(databaseIndex: number, lines: readonly Words[]): Asked {
     const commands = lines.map((words) => commandOf(databaseIndex, words));
-    return this.ask(lines.flat(), async (frontEnd) => {
-      const replies = isInSteps
-        ? this.#inSteps(frontEnd, commands[0] as DataCommand)
-        : execute(frontEnd.data, commands);
-      return (await replies).map(textOf);
-    });
-  }
-
-  async #inSteps({ data, results }: MemberFrontEnd, command: DataCommand): Promise<Reply[]> {
-    const run: Run = async (name, args) =>
-      (await execute(data, [{ ...command, name, args }]))[0] as Reply;
-    const runWhole = (): Promise<Reply> => run(command.name, command.args);
-    const store = () => results.store(system, command, undefined, runWhole);
-    const stepMax = 1 + this.rng.below(4);
-    const reply = await retryInChunks(run, command, stepMax, store);
-    return [reply === tooLarge ? await runWhole() : reply];
+    return this.ask(lines.flat(), async ({ data }) => (await execute(data, commands)).map(textOf));
   }
 
   wait(databaseIndex: number, line: string): Asked {

@@ -8,7 +8,7 @@ import { Activities } from "./activities.ts";
 import { Cache } from "./cache.ts";
 import type { RedisClient } from "./client.ts";
 import { type ClockRates, Deadlines, timedFields, timedKeys } from "./deadlines.ts";
-import { LargeResults } from "./large-results.ts";
+import { Unions } from "./unions.ts";
 import { OwnKeys } from "./own-keys.ts";
 import { MemberFrontEnds, SimulatedClient } from "./simulated-client.ts";
 import { StoreWatch } from "./store-watch.ts";
@@ -19,7 +19,7 @@ const thinkMsMin = 100;
 /** The numbers of those that run scripts. Each run costs every member more than other commands. */
 const scriptClients = [4, 5];
 const scriptThinkMsMin = 400;
-/** The numbers of those that use streams and large results, and of the one with keys of its own. */
+/** The numbers of those that use streams and unions, and of the one with keys of its own. */
 const furtherClients = [6, 7];
 const ownerClient = 9;
 /** It lets fields of hashes expire. */
@@ -37,7 +37,7 @@ export class RedisWorkload {
   readonly #scripters: readonly RedisClient[];
   readonly #further: readonly SimulatedClient[];
   readonly #owner: SimulatedClient;
-  readonly #results: LargeResults;
+  readonly #unions: Unions;
   readonly #fields: Deadlines;
   readonly #fieldClient: RedisClient;
   readonly #cacheClients: readonly SimulatedClient[];
@@ -60,7 +60,7 @@ export class RedisWorkload {
     this.#scripters = options.scripts ? scriptClients.map(client) : [];
     this.#further = furtherClients.map(client);
     this.#owner = client(ownerClient);
-    this.#results = new LargeResults(marks);
+    this.#unions = new Unions(marks);
     this.#fieldClient = client(fieldClient);
     this.#cacheClients = cacheClients.map(client);
     this.#cache = options.cache ? new Cache(world) : undefined;
@@ -87,7 +87,7 @@ export class RedisWorkload {
   #beginFurther(): void {
     for (const client of this.#further) {
       this.#onceUpgraded(client, () =>
-        client.rng.below(4) === 0 ? this.#results.play(client) : this.#activities.playJobs(client),
+        client.rng.below(4) === 0 ? this.#unions.play(client) : this.#activities.playJobs(client),
       );
     }
     const ownKeys = new OwnKeys(this.#world.marks);
@@ -135,7 +135,7 @@ export class RedisWorkload {
     const look = async (): Promise<void> => {
       if (this.#cache === undefined) {
         await this.#activities.settle(this.#observer);
-        await this.#results.settle(this.#observer);
+        await this.#unions.settle(this.#observer);
         await this.#fields.settle(this.#observer);
       } else {
         await this.#cache.settle(this.#observer, healed);
@@ -152,7 +152,7 @@ export class RedisWorkload {
 
   check(): void {
     this.#activities.check();
-    this.#results.check();
+    this.#unions.check();
     this.#cache?.check();
   }
 }

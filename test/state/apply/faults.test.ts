@@ -15,10 +15,7 @@ import {
 } from "../../../src/state/apply/index.ts";
 import type { CommandKind } from "../../../src/state/apply/command.ts";
 import { transactInParts } from "../../../src/state/apply/data-operation.ts";
-import {
-  GuardedTransaction,
-  readRecordsMax,
-} from "../../../src/state/apply/guarded-transaction.ts";
+import { GuardedTransaction, recordsMaxAt } from "../../../src/state/apply/guarded-transaction.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import {
   CorruptionError,
@@ -184,7 +181,7 @@ it("refuses a part that would keep the member busy for long, which is no fault",
 it("does not take what a visitor of rows throws for an error of the store", () => {
   const fault = new TypeError("x is undefined");
   const visiting = (error: Error) => (transaction: DataTransaction) =>
-    transaction.visit?.(utf8(" "), utf8("~"), 9, false, true, throwing(error));
+    transaction.visit(utf8(" "), utf8("~"), 9, false, true, throwing(error));
   const world = new World({ bad: visiting(fault), long: visiting(new TooMuchWork("too many")) });
   const value = ["a", "fault", "tooLarge", "b"];
   expect(world.apply("a bad long b")).toEqual({ value, faults: [fault] });
@@ -193,20 +190,14 @@ it("does not take what a visitor of rows throws for an error of the store", () =
 
 it("postpones the last parts when those before them take long", () => {
   const world = new World({
-    long: (transaction) => {
-      for (let left = readRecordsMax / 2; left > 0; left -= 10_000) {
-        // Nothing is there, so only the calls count.
-        for (let at = 0; at < 10_000; at++) {
-          transaction.count(utf8("x"), utf8("y"));
-        }
-      }
-    },
+    long: (transaction) => transaction.expendReads?.(recordsMaxAt(newestFeatureLevel) / 2),
   });
   expect(world.apply("a long b c").value).toEqual(["a", "long", "postponed", "postponed"]);
   expect(world.keys).toEqual(["a", "long"]);
 });
 
 it("counts the records that a part reads and writes", () => {
+  const readRecordsMax = 60_000;
   const nothing = { deleted: 0, previous: [] };
   const inner = {
     value: () => undefined,
@@ -219,7 +210,7 @@ it("counts the records that a part reads and writes", () => {
   };
   const key = utf8("k");
   const repeated = (call: (guard: GuardedTransaction) => void): number => {
-    const guard = new GuardedTransaction(inner as unknown as DataTransaction);
+    const guard = new GuardedTransaction(inner as unknown as DataTransaction, readRecordsMax);
     for (let calls = 0; ; calls++) {
       try {
         call(guard);
@@ -235,7 +226,7 @@ it("counts the records that a part reads and writes", () => {
   expect(repeated((guard) => guard.value(key))).toBe(readRecordsMax);
   expect(repeated((guard) => guard.delete(key))).toBe(readRecordsMax / 2);
   expect(repeated((guard) => guard.keys(key, key, 999, false))).toBe(readRecordsMax / 1000);
-  const everything = new GuardedTransaction(inner as unknown as DataTransaction);
+  const everything = new GuardedTransaction(inner as unknown as DataTransaction, readRecordsMax);
   expect(() => everything.keys(key, key, Number.MAX_SAFE_INTEGER, false)).toThrow(TooMuchWork);
 });
 
@@ -253,7 +244,7 @@ it("stops also when an operation has caught what the store has thrown", () => {
     }
   };
   const execute = (): unknown =>
-    transactInParts(store as never, careless, () => "failed", {
+    transactInParts(store as never, newestFeatureLevel, careless, () => "failed", {
       fault: () => undefined,
     });
   expect(execute).toThrow(missing);

@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { compareBytes, concatBytes, emptyBytes, fromUtf8, utf8 } from "../../../src/base/index.ts";
-import { ListElements, SetMembers, unionOf } from "../../../src/state/keyspace/index.ts";
+import { ListElements, mergeMembers, SetMembers } from "../../../src/state/keyspace/index.ts";
 import {
   positionAfter,
   positionBefore,
@@ -136,9 +136,13 @@ it("unites sets, each member once", () => {
     const sets = ["a b c", "c d", "", "e a"].map((members, at) => {
       const set = new SetMembers(database.collection(Uint8Array.of(at), "set"));
       members.split(" ").forEach((member) => member !== "" && set.add(utf8(member)));
-      return set;
+      return set.collection;
     });
-    return unionOf(sets).map(fromUtf8);
+    const found: string[] = [];
+    mergeMembers(sets, "union", (bytes, start, end) =>
+      found.push(fromUtf8(bytes.slice(start, end))),
+    );
+    return found;
   });
   expect(union.sort()).toEqual(["a", "b", "c", "d", "e"]);
 });

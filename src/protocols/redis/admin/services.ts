@@ -2,7 +2,7 @@
 // ../create-services.ts, and a command handler takes the ones that it needs.
 
 import type { ReauthorizedWrites, Admission } from "../../../admission/index.ts";
-import type { Clock } from "../../../base/index.ts";
+import type { Clock, Semaphore } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import type { AclLog } from "../acl/acl-log.ts";
 import type { BlockedClients } from "../blocking/blocked-clients.ts";
@@ -33,6 +33,7 @@ export interface Services {
   readonly tracking: Tracking;
   readonly blocked: BlockedClients;
   readonly exports: Exports;
+  readonly longTransactions: Semaphore;
   readonly monitors: Monitors;
   readonly outage: Outage;
   readonly topology: Topology;

@@ -13,13 +13,21 @@ import { ErrorReply, nullArray, type Reply } from "../resp/reply.ts";
 import { sizeOfReply } from "../resp/reply-size.ts";
 import { type CommandRecorder, ScriptCalls } from "../session/command-recorder.ts";
 import type { Monitors } from "../session/monitors.ts";
-import { type QueuedCommand, QueuedCommands, type Session } from "../session/session.ts";
+import { type QueuedCommand, QueuedCommands } from "../session/queued-commands.ts";
+import type { Session } from "../session/session.ts";
 import { defineSessionCommands, type SessionCommand } from "./command.ts";
 import type { Services } from "./services.ts";
 
 type Parts = Pick<
   Services,
-  "admission" | "blocked" | "clock" | "executor" | "monitors" | "recorder" | "subscriptions"
+  | "admission"
+  | "blocked"
+  | "clock"
+  | "executor"
+  | "longTransactions"
+  | "monitors"
+  | "recorder"
+  | "subscriptions"
 >;
 
 /** Of the commands that are not on data. In memory they take up to fifteen times as much. */
@@ -37,6 +45,8 @@ function isReport({ spec, args }: QueuedCommand): boolean {
 
 const aborted = "EXECABORT Transaction discarded because of previous errors.";
 
+type Transaction = readonly QueuedCommand[];
+
 interface Published {
   readonly message: Message;
   /** It stands among the commands on data then, so as not to overtake those of the script. */
@@ -44,10 +54,7 @@ interface Published {
 }
 
 /** Messages behind a change of subscriptions would overtake it: they follow alone. */
-function messagesOf(
-  session: Session,
-  { commands: all }: QueuedCommands,
-): ReadonlyMap<QueuedCommand, Published> {
+function messagesOf(session: Session, all: Transaction): ReadonlyMap<QueuedCommand, Published> {
   const messages = new Map<QueuedCommand, Published>();
   let isBehindScript = false;
   for (const queued of all) {
@@ -86,7 +93,7 @@ export function takeTransaction(
   const taken: DataCommand[] = [];
   // Other commands take up to half of an entry.
   let leftBytes = admission.requestBytesMax / 4;
-  for (const queued of transaction.commands) {
+  for (const queued of transaction) {
     const inTransaction = taken.length === 0 ? "first" : "further";
     const { spec, name, args } = queued;
     const command: DataCommand = { databaseIndex, name, args, touches, requester, inTransaction };
@@ -109,11 +116,11 @@ export function takeTransaction(
 }
 
 /** Throws ErrorReply if there is none to execute. */
-function endTransaction(session: Session, monitors: Monitors): QueuedCommands {
+function endTransaction(session: Session, monitors: Monitors): Transaction {
   const { transaction, watched } = session;
   session.transaction = undefined;
   if (transaction?.isBroken === false) {
-    return transaction;
+    return [...transaction];
   }
   monitors.feedTransaction(session, []);
   if (transaction === undefined) {
@@ -135,14 +142,14 @@ interface Plan {
 /** Runs SELECT already, since it decides the database of the commands behind it. */
 async function planOf(
   session: Session,
-  transaction: QueuedCommands,
+  transaction: Transaction,
   recorder: CommandRecorder,
 ): Promise<Plan> {
   const onData: DataCommand[] = [];
   const lines: CallRecord[] = [];
   const chosen = new Map<object, Answer>();
   const published = messagesOf(session, transaction);
-  for (const queued of transaction.commands) {
+  for (const queued of transaction) {
     const { databaseIndex, touches, link: requester } = session;
     const { spec, name, args } = queued;
     const command: DataCommand = { databaseIndex, name, args, touches, requester };
@@ -156,11 +163,17 @@ async function planOf(
   return { onData, lines, chosen, published };
 }
 
-async function execute(
-  session: Session,
-  _args: readonly Uint8Array[],
-  parts: Parts,
-): Promise<Answer> {
+/** Long transactions take turns. One that waits stays packed, and counts as buffered. */
+function executeInTurn(session: Session, _args: unknown, parts: Parts): Promise<Answer> {
+  if (session.transaction?.isLong !== true) {
+    return execute(session, parts);
+  }
+  const { promise: turn, resolve } = Promise.withResolvers<void>();
+  const release = parts.longTransactions.acquire(resolve);
+  return turn.then(() => execute(session, parts)).finally(release);
+}
+
+async function execute(session: Session, parts: Parts): Promise<Answer> {
   const { blocked, executor, monitors, recorder, subscriptions } = parts;
   const { watched } = session;
   const transaction = endTransaction(session, monitors);
@@ -220,7 +233,7 @@ async function execute(
 /** `replies` are those on data, `chosen` those that are known of the others. Executes the rest. */
 async function repliesOf(
   session: Session,
-  transaction: QueuedCommands,
+  transaction: Transaction,
   replies: readonly Reply[],
   chosen: ReadonlyMap<object, Answer>,
   elapsedMs: number,
@@ -230,7 +243,7 @@ async function repliesOf(
   let next = 0;
   let leftBytes = sessionRepliesBytesMax;
   let leftMs = sessionCommandsMsMax;
-  for (const queued of transaction.commands) {
+  for (const queued of transaction) {
     if (queued.execute !== undefined) {
       let answer = chosen.get(queued);
       if (answer === undefined && ((leftBytes > 0 && leftMs > 0) || !isReport(queued))) {
@@ -300,7 +313,7 @@ export const transactionCommands: readonly SessionCommand[] = defineSessionComma
       arity: 1,
       flags: ["noscript", "loading", "stale"],
       traits: ["notQueued", "executesQueue"],
-      execute,
+      execute: executeInTurn,
     },
     {
       name: "discard",

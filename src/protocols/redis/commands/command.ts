@@ -6,9 +6,8 @@
 // of the coming release, and a test.
 
 import type { PermissionChecker } from "../../../node/handle.ts";
-import type { CollectionType, Database, KeySpace, Work } from "../../../state/keyspace/index.ts";
+import type { Database, KeySpace, Visit, Work } from "../../../state/keyspace/index.ts";
 import type { KeyRange } from "../../../state/mvcc/contract.ts";
-import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
 import type { RedisMessage } from "../../../wire/index.ts";
 import type { ErrorReply } from "../resp/reply.ts";
 import { type Reply } from "../resp/reply.ts";
@@ -113,44 +112,28 @@ export interface Wait {
   };
 }
 
-/** The metadata that COPY takes over beside the rows, as `Collection` and `Database` have it. */
-export interface Copied {
-  readonly deadlineMs: number;
-  readonly dueMs: number;
-  readonly counter: number;
-}
-
-/** What a command would store. */
-export interface StoredResult {
-  readonly target: Uint8Array;
-  readonly targetIndex: number;
-  readonly type: CollectionType;
-  readonly event: readonly [EventClass, name: string];
+/** Pages of a database, which are read one after the other. */
+export interface Pages {
+  /** About as many elements as all of them have. Asking may cost a read. */
+  readonly elementCount: number;
   /**
-   * As a read returns them, so they may be deferred. Members of a sorted set are followed by their
-   * scores. Of a copy they are the keys and values of the rows of its collection.
+   * Reads the next one, and changes nothing, since it may be called again. What it returns takes
+   * the page over, and tells whether another one is wanted.
    */
-  readonly elements: Reply;
-  readonly copied?: Copied;
+  read(database: Database): () => boolean;
 }
 
-/** A snapshot of the data at the time when a command was executed. */
-export interface ReadSnapshot {
-  readonly pinned: PinnedReader;
-  /** Executes another command as one chunk. Throws its error. */
-  run(name: string, args: readonly Uint8Array[]): ReadSteps<Reply>;
-  /**
-   * Reads one chunk. `read` may be called several times, and must change nothing. Keys that it
-   * opens count as used if they are `"other"` than those of the command.
-   */
-  read<T>(keys: "own" | "other", read: (context: CommandContext) => T): ReadSteps<T>;
-  /** Counts towards the command's limit of work, which is checked between chunks. */
-  readonly work: Work;
-}
+/**
+ * The body of a command whose reading may be long (long-reads.ts). Once it has yielded, it reads
+ * only by what it yields.
+ */
+export type Reading<Result = Reply> = Generator<Visit | Pages, Result, undefined>;
 
+/** What is left of a `Reading`. */
 export interface LongRead {
   readonly elementCount: number;
-  chunks(snapshot: ReadSnapshot): ReadSteps<Reply>;
+  readonly next: Visit | Pages;
+  readonly rest: Reading;
 }
 
 export interface Deferring {
@@ -203,13 +186,6 @@ export interface ScriptEnvironment {
   runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply;
 }
 
-/** Commands that a member sends in place of a client's. Each `yield` is answered with the reply. */
-export type Calls<Result> = Generator<
-  { readonly name: string; readonly args: Args },
-  Result,
-  Reply
->;
-
 /**
  * "lookup" counts as a hit or miss, and leaves the key as old as it is. "silentLookup" is the same
  * without the event `keymiss`. "fetch" is a write that answers the value, and counts too.
@@ -241,8 +217,6 @@ interface Behavior {
   readonly sourceKeys?: (args: Args) => Args;
   /** About how many records it may touch, beyond one for each argument. Batches are sized by it. */
   readonly cost?: (args: Args) => number;
-  /** Whether later commands of its connection must wait until it is done. */
-  readonly endsBatch?: (args: Args) => boolean;
   /**
    * For a blocking command. `execute` never blocks: it answers null when it finds nothing, and the
    * client's member has it executed again when there may be something. Throws ErrorReply.
@@ -257,17 +231,10 @@ interface Behavior {
    */
   readonly putBack?: (args: Args, popped: readonly Reply[]) => readonly Args[];
   /**
-   * Does the same by smaller commands, where it is too much work for one log entry (chunks.ts).
-   * Each takes up to `chunkMax` elements. Throws ErrorReply.
+   * For a command that delivers a backlog: its arguments for at most `countMax` elements. One that
+   * is too much work is tried again with these, or its client would never catch up.
    */
-  readonly inChunks?: (args: Args, chunkMax: number) => Calls<Reply>;
-  /** The same by way of a staging key, which the caller names and drops. */
-  readonly inParts?: (args: Args, stagingName: Uint8Array, partBytesMax: number) => Calls<Reply>;
-  /**
-   * For a command that replaces a key by a collection: computes that in a read, to be stored in
-   * parts. Undefined where it would store something else, or nothing. Throws as `execute` does.
-   */
-  readonly result?: (context: CommandContext, args: Args) => StoredResult | undefined;
+  readonly withFewer?: (args: Args, countMax: number) => Args;
   /**
    * Throws ErrorReply before it changes anything, and WrongTypeError likewise. MissingRecords must
    * pass through.

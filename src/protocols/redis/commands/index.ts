@@ -3,11 +3,6 @@
 import { release03Level } from "../../../base/index.ts";
 import { returnCommands } from "./blocking/put-back.ts";
 import { clientPauseCommand } from "./client-pause.ts";
-import {
-  addToStagingKeyCommand,
-  dropStagingKeyCommand,
-  storeStagingKeyCommand,
-} from "./keys/staging.ts";
 import type { Command } from "./command.ts";
 import { geoCommands } from "./geo/geo.ts";
 import { geoSearchCommands } from "./geo/search-commands.ts";
@@ -19,13 +14,15 @@ import { expiryCommands } from "./keys/expiry.ts";
 import { keyCommands } from "./keys/keys.ts";
 import { listingCommands } from "./keys/listing.ts";
 import { objectCommand } from "./keys/object.ts";
-import { restoreCommands } from "./keys/restore.ts";
+import { restoreCommand } from "./keys/restore.ts";
 import { sortCommands } from "./sort/sort.ts";
 import { blockingListCommands } from "./lists/blocking.ts";
 import { listCommands } from "./lists/lists.ts";
 import { listMoveCommands } from "./lists/moves.ts";
 import { listSearchCommands } from "./lists/search.ts";
 import { publishingCommands } from "./publishing.ts";
+import { draftCommands } from "./release-0-2/drafts.ts";
+import { partialRemovals } from "./release-0-2/partial-removals.ts";
 import { release02CommandsOf } from "./release-0-2/index.ts";
 import { functionCommands } from "./scripts/functions.ts";
 import { scriptCommands } from "./scripts/scripts.ts";
@@ -38,7 +35,6 @@ import { combiningCommands } from "./sorted-sets/combined.ts";
 import { sortedSetMoveCommands } from "./sorted-sets/moves.ts";
 import { sampleCommands } from "./sorted-sets/pops.ts";
 import { sortedSetCommands } from "./sorted-sets/sorted-sets.ts";
-import { groupChunkCommands } from "./streams/chunked.ts";
 import { groupCommand } from "./streams/groups.ts";
 import { settingsCommand } from "./streams/idempotency.ts";
 import { infoCommand } from "./streams/info.ts";
@@ -63,16 +59,10 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     [setCommands, setAlgebraCommands, setCountCommands],
     [sortedSetCommands, rangeCommands, combiningCommands, sampleCommands, sortedSetMoveCommands],
     [blockingSortedSetCommands, geoCommands, geoSearchCommands],
-    [streamCommands, readCommands, groupCommand, groupChunkCommands, pendingCommands],
+    [streamCommands, readCommands, groupCommand, pendingCommands],
     [referenceCommands, infoCommand, releaseCommand, settingsCommand],
     [keyCommands, expiryCommands, listingCommands, objectCommand, sortCommands],
-    [
-      dumpCommand,
-      restoreCommands,
-      addToStagingKeyCommand,
-      storeStagingKeyCommand,
-      dropStagingKeyCommand,
-    ],
+    [dumpCommand, restoreCommand, draftCommands, partialRemovals],
     [scriptCommands, functionCommands, publishingCommands, returnCommands, clientPauseCommand],
   ]
     .flat(2)

@@ -1,7 +1,7 @@
 // The limits on the work of one command and one transaction, and the errors for exceeding them.
 
 import { release03Level } from "../../../base/index.ts";
-import { Abort } from "../../../state/keyspace/index.ts";
+import { Abort, noWorkLimits, type WorkLimits } from "../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 
 /**
@@ -30,23 +30,35 @@ export const noSpaceForCode: ErrorReply = new AbortingError(
   "OOM command not allowed when used memory > 'maxmemory'.",
 );
 
+/** @limit redis: Work units of a command or script, 20 for an element. It is rolled back. */
+const stepsMax = 500_000_000;
 /**
- * Work units of one command or script. After as many a log entry begins no further command.
- * @limit redis: Work units of a write or script: 20 for an element, and 1 for 8 bytes read or 4
- * written. It is rolled back.
+ * @limit redis: Work units of a write or script for bytes: 1 for 8 read or 4 written. It is rolled
+ * back.
  */
-export const workMax = 50_000_000;
+const dataStepsMax = 50_000_000;
 /**
- * Those of a command that only reads, and so keeps no other member busy.
- * @limit redis: Work units of a read outside of scripts. It fails.
+ * @limit redis: Elements that a command or script lists or writes; a key counts as 3. It is rolled
+ * back.
  */
-export const readWorkMax = 500_000_000;
-/**
- * After as many a transaction that only reads begins no further command. It holds its member
- * meanwhile, unlike long reads: those of a transaction share `readWorkMax`.
- * @limit redis: Work units of a read-only transaction. `EXECABORT`.
- */
-export const readTransactionWorkMax = 100_000_000;
+const heldElementsMax = 10_000_000;
+
+const writeLimits: WorkLimits = {
+  steps: stepsMax,
+  byteSteps: dataStepsMax,
+  heldElements: heldElementsMax,
+};
+const release02WriteLimits: WorkLimits = { ...noWorkLimits, steps: 50_000_000 };
+
+/** Of one command or script. Beyond them a log entry begins no further command. */
+export function writeLimitsAt(featureLevel: number): WorkLimits {
+  return featureLevel < release03Level ? release02WriteLimits : writeLimits;
+}
+
+/** Of a command that only reads, and so keeps no other member busy. */
+export const readLimits: WorkLimits = { ...writeLimits, byteSteps: stepsMax };
+/** Beyond them a transaction that only reads begins no further command. */
+export const readTransactionLimits: WorkLimits = { ...writeLimits, byteSteps: 2 * dataStepsMax };
 
 /** No command has a longer name. */
 export const commandNameBytesMax = 32;

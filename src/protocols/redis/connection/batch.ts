@@ -103,8 +103,7 @@ export class Batch {
 }
 
 function weightOf({ name, args }: DataCommand): number {
-  const command = loggedCommands.get(name) as Command;
-  return command.endsBatch?.(args) === true ? batchRecordsMax : recordsOf(command, args);
+  return recordsOf(loggedCommands.get(name) as Command, args);
 }
 
 function answerOf({ execute }: Action): Answer {

@@ -1,6 +1,6 @@
 // Checks a request, and turns it into a data command, an action on the connection, or a refusal.
 
-import { fromUtf8, QuorateError, totalLength } from "../../../base/index.ts";
+import { fromUtf8, QuorateError } from "../../../base/index.ts";
 import { type CommandEntry, type Context, notPermitted } from "../admin/command.ts";
 import { executeOnSession } from "../admin/execute.ts";
 import { refusedWithoutDebugger } from "../admin/script-debugger.ts";
@@ -20,7 +20,7 @@ import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
 import type { DataCommand } from "../executor/contract.ts";
 import type { Answer } from "../resp/answer.ts";
 import { ErrorReply } from "../resp/reply.ts";
-import { argumentOverheadBytes, type Request, requestBytesMax } from "../resp/request-parser.ts";
+import type { Request } from "../resp/request-parser.ts";
 import type { Session } from "../session/session.ts";
 import { waitWithinBudget } from "./blocking-budget.ts";
 import { Queuing, RateRefusal, Refusal, Action, Blocking } from "./action.ts";
@@ -214,7 +214,7 @@ function denialOf(
   const { transaction } = session;
   let denial = acl?.denialOf(spec, args);
   if (acl !== undefined && spec.traits.includes("executesQueue")) {
-    for (const queued of transaction?.commands ?? []) {
+    for (const queued of transaction ?? []) {
       denial ??= acl.denialOf(queued.spec, queued.args);
     }
   }
@@ -246,17 +246,14 @@ function queue(
   if (transaction.isBroken) {
     return "QUEUED";
   }
-  transaction.sizeBytes += totalLength(args) + (1 + args.length) * argumentOverheadBytes;
-  const isTooLarge = transaction.sizeBytes > requestBytesMax;
-  if (isTooLarge || session.link.refuses(transaction.sizeBytes)) {
-    transaction.isBroken = true;
-    transaction.commands.length = 0;
-    transaction.sizeBytes = 0;
+  const execute = onSession && (() => executeOnSession(session, onSession, args, context));
+  transaction.add({ spec, name: spec.name, args, execute });
+  const { isTooLarge, sizeBytes } = transaction;
+  if (isTooLarge || session.link.refuses(sizeBytes)) {
+    transaction.discard();
     throw new ErrorReply(
       isTooLarge ? "ERR transaction is too large" : "ERR no memory for a large transaction now",
     );
   }
-  const execute = onSession && (() => executeOnSession(session, onSession, args, context));
-  transaction.commands.push({ spec, name: spec.name, args, execute });
   return "QUEUED";
 }

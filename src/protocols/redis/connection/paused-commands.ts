@@ -21,10 +21,10 @@ function mayWrite(action: Action, { transaction }: Session): boolean {
   if (action instanceof Queuing) {
     return false;
   }
-  const queued = action.has("executesQueue") ? (transaction?.commands ?? []) : [];
+  const queued = action.has("executesQueue") ? (transaction ?? []) : [];
   return (
     (action instanceof Blocking && action.spec?.flags.includes("write") === true) ||
-    queued.some((each) =>
+    Iterator.from(queued).some((each) =>
       each.execute === undefined ? isPausedWrite(each) : isPublishing(each.spec),
     )
   );

@@ -9,11 +9,7 @@ import type { DataCommand } from "./contract.ts";
 /** The cost of a record: a command may load its page, and dirty it. */
 const recordBytes = 512;
 
-/**
- * For a request larger than etcd's clients may send: about a second of work.
- * @limit redis: Arguments of a request beyond 1.5 MiB, unless `--max-request-bytes` is set. It is
- * refused.
- */
+/** Of a request that is larger than etcd's clients may send. */
 const largeRequestWordsMax = 100_000;
 /** The least overhead of an argument in the log. */
 const wordOverheadBytes = 2;
@@ -30,8 +26,8 @@ export function estimatedCostOf(command: DataCommand): number {
 }
 
 /**
- * Whether the commands have too many arguments for one entry. A request may be large for its
- * values; with more arguments it would hold up the member, or exceed the work limit half-way.
+ * Whether the commands have too many arguments for the feature level of release 0.2, where they
+ * would exceed the limit on work half-way.
  */
 export function hasTooManyWords(
   commands: readonly Pick<DataCommand, "name" | "args">[],

@@ -4,32 +4,31 @@ import type { OnReplies, Refusals } from "../../../admission/index.ts";
 import { type Caller, nobody } from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
 import type { ErrorReply, Reply } from "../resp/reply.ts";
-import type { ChunkedCommands } from "./chunked/chunked-commands.ts";
 import { changesData, isAlwaysRead } from "./command-kinds.ts";
 import type { CommandReads } from "./command-reads.ts";
-import type { CommandWrites } from "./command-writes.ts";
+import type { CommandWrites, OnTooLarge } from "./command-writes.ts";
 import type { CommandRunner, DataCommand, OnExecuted } from "./contract.ts";
 import { type CommandAdmission, withTransactions } from "./admission-rules.ts";
+import { retryOf } from "./refused-commands.ts";
 
 export class CommandRouter implements CommandRunner {
   readonly #node: Pick<NodeHandle, "auth">;
   readonly #admission: CommandAdmission;
   readonly #reads: CommandReads;
   readonly #writes: CommandWrites;
-  readonly #chunked: ChunkedCommands;
+  readonly #retry: OnTooLarge;
 
   constructor(
     node: Pick<NodeHandle, "auth">,
     admission: CommandAdmission,
     reads: CommandReads,
     writes: CommandWrites,
-    chunked: ChunkedCommands,
   ) {
     this.#node = node;
     this.#admission = admission;
     this.#reads = reads;
     this.#writes = writes;
-    this.#chunked = chunked;
+    this.#retry = retryOf(reads, writes);
   }
 
   replyAtOnce(command: DataCommand, caller: Caller = nobody): Reply | undefined {
@@ -55,7 +54,7 @@ export class CommandRouter implements CommandRunner {
       return this.#runPermitted(caller, commands, refusals, onExecuted, readsMsMax);
     }
     return commands.some(changesData)
-      ? this.#writes.pipeline(caller, commands, this.#chunked.retry, onExecuted, onReplies)
+      ? this.#writes.pipeline(caller, commands, this.#retry, onExecuted, onReplies)
       : this.#reads.pipeline(caller, commands, onExecuted, readsMsMax);
   }
 

@@ -1,95 +1,90 @@
-// Completes the commands of a read that were deferred as too long, in chunks on a pinned revision
+// Completes the commands of a read that were deferred as too long, in steps on a pinned revision
 // (../commands/long-reads.ts).
 
 import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
-import type { DataReader, Work } from "../../../state/keyspace/index.ts";
+import type { DataReader, KeySpace, Work } from "../../../state/keyspace/index.ts";
+import type { Pages } from "../commands/command.ts";
 import type { DeferredRead, Execution } from "../commands/execution/execution.ts";
-import type { KeyUses } from "../commands/execution/key-uses.ts";
-import { exhausted, readWorkMax, tooLarge } from "../commands/limits.ts";
+import { exhausted, readLimits, tooLarge } from "../commands/limits.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 
 const cancelled = new ErrorReply(
   "ERR the read was cancelled: its client has closed the connection",
 );
 
-export interface ChunkParts {
+export interface Snapshot {
   readonly pinned: PinnedReader;
   readonly isAbandoned: (() => boolean) | undefined;
-  /** Like the execution that deferred the reads, but it defers nothing. */
-  executionOn(reader: DataReader): Execution;
-  onUsed(uses: KeyUses): void;
+  keySpaceOn(reader: DataReader): KeySpace;
 }
 
 export function deferredElementCount({ deferred = [] }: Execution): number {
   return deferred.reduce((sum, { read }) => sum + read.elementCount, 0);
 }
 
-/** `replies` are those of the commands of `execution`, with nothing yet for the deferred ones. */
+/**
+ * `replies` are those of the commands of `execution`, with nothing yet for the deferred ones. These
+ * share the work of one read.
+ */
 export function* completeReplies<T extends Reply[] | undefined>(
   execution: Execution,
   replies: T,
-  parts: ChunkParts,
+  snapshot: Snapshot,
 ): ReadSteps<T> {
-  parts.onUsed(execution.uses);
   const { work } = execution;
-  const workEnd = work.steps + readWorkMax;
+  const workEnd = work.steps + readLimits.steps;
   for (const deferred of execution.deferred ?? []) {
+    const steps = stepsOf(deferred, work, snapshot);
     (replies as Reply[])[deferred.at] =
-      work.steps > workEnd ? exhausted : yield* replyOf(work, workEnd, deferred, parts);
+      work.steps > workEnd
+        ? exhausted
+        : yield* until(steps, () =>
+            work.steps > workEnd ? tooLarge : snapshot.isAbandoned?.() ? cancelled : undefined,
+          );
   }
   return replies;
 }
 
-function* replyOf(
-  work: Work,
-  workEnd: number,
-  deferred: DeferredRead,
-  parts: ChunkParts,
-): ReadSteps<Reply> {
-  const { read, databaseIndex, touches } = deferred;
-  function* chunk<T>(call: (execution: Execution) => T | ErrorReply): ReadSteps<T> {
-    let last: { readonly execution: Execution; readonly result: T | ErrorReply } | undefined;
-    yield (reader) => {
-      const execution = parts.executionOn(reader);
-      execution.uses.touches = touches;
-      last = { execution, result: call(execution) };
-    };
-    const { execution, result } = last as NonNullable<typeof last>;
-    parts.onUsed(execution.uses);
-    work.spend(execution.work.steps);
-    if (result instanceof ErrorReply) {
-      throw result;
-    }
-    return result;
-  }
-  const steps = read.chunks({
-    pinned: parts.pinned,
-    work,
-    run: (name, args) => chunk((execution) => execution.run(databaseIndex, name, args)),
-    read: (keys, part) =>
-      chunk((execution) => execution.read(databaseIndex, keys === "own" ? "none" : "read", part)),
-  });
-  while (parts.isAbandoned?.() !== true) {
-    const next = nextOf(steps);
-    if (work.steps > workEnd) {
-      return tooLarge;
-    }
-    if (next.done === true) {
-      return next.value;
+/** Takes the steps while there is no refusal. */
+function* until(steps: ReadSteps<Reply>, refusalOf: () => Reply | undefined): ReadSteps<Reply> {
+  for (;;) {
+    const next = steps.next();
+    const refusal = refusalOf();
+    if (refusal !== undefined || next.done === true) {
+      return refusal ?? (next.value as Reply);
     }
     yield next.value;
   }
-  return cancelled;
 }
 
-/** An error that is thrown is the reply, as for any command. */
-function nextOf(steps: ReadSteps<Reply>): ReturnType<ReadSteps<Reply>["next"]> {
-  try {
-    return steps.next();
-  } catch (error) {
-    if (error instanceof ErrorReply) {
-      return { done: true, value: error };
+function* stepsOf(deferred: DeferredRead, work: Work, snapshot: Snapshot): ReadSteps<Reply> {
+  const { read, databaseIndex } = deferred;
+  for (let part = read.next; ;) {
+    yield* "read" in part
+      ? pageSteps(part, databaseIndex, work, snapshot)
+      : part.inSteps(snapshot.pinned);
+    const next = read.rest.next();
+    if (next.done === true) {
+      return next.value;
     }
-    throw error;
+    part = next.value;
   }
+}
+
+function* pageSteps(
+  pages: Pages,
+  databaseIndex: number,
+  work: Work,
+  snapshot: Snapshot,
+): ReadSteps<void> {
+  let take = (): boolean => false;
+  let pageWork = 0;
+  do {
+    yield (reader) => {
+      const keySpace = snapshot.keySpaceOn(reader);
+      take = pages.read(keySpace.database(databaseIndex));
+      pageWork = keySpace.work.steps;
+    };
+    work.spend(pageWork);
+  } while (take());
 }

@@ -6,8 +6,6 @@ import type { NodeHandle } from "../../../node/handle.ts";
 import type { ScriptRuntime } from "../commands/command.ts";
 import { redisTransactionWith } from "../commands/execution/transaction.ts";
 import { changeFeedOf } from "./change-feed.ts";
-import { ChunkedCommands } from "./chunked/chunked-commands.ts";
-import { LargeResults } from "./chunked/large-results.ts";
 import { changesData } from "./command-kinds.ts";
 import { CommandReads } from "./command-reads.ts";
 import { CommandRouter } from "./command-router.ts";
@@ -71,10 +69,7 @@ export function createExecutor(
   const state = new StateReads({ node, options, rng, scripts, lookups, largeReplies });
   const reads = new CommandReads(node, clock, state, new ReadOnlyScripts(node, proposer, answers));
   const writes = new CommandWrites(node, clock, proposer, requestBytesMax);
-  const run: CommandRunner["run"] = (...call) => commands.run(...call);
-  const results = new LargeResults({ run }, memberStart, state, requestBytesMax);
-  const chunked = new ChunkedCommands(reads, writes, results);
-  const commands: CommandRunner = new CommandRouter(node, admission, reads, writes, chunked);
+  const commands: CommandRunner = new CommandRouter(node, admission, reads, writes);
   return {
     commands,
     transactions: new Transactions(node, admission, reads, proposer),

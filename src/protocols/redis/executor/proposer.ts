@@ -1,7 +1,14 @@
 // Proposes Redis commands to the log, with all that members need to execute them deterministically.
 
 import { ReauthorizedWrites } from "../../../admission/index.ts";
-import { type Caller, emptyBytes, isSystem, QuorateError, type Rng } from "../../../base/index.ts";
+import {
+  type Caller,
+  emptyBytes,
+  isSystem,
+  QuorateError,
+  release03Level,
+  type Rng,
+} from "../../../base/index.ts";
 import type { ErrorResult, NodeHandle, OperationResult } from "../../../node/handle.ts";
 import { RedisTransaction, type RedisWaiter } from "../../../wire/index.ts";
 import { aclOf } from "../commands/permissions/acl.ts";
@@ -151,7 +158,7 @@ export class Proposer {
   async #propose(caller: Caller, request: Request, onPart?: OnOutcome): Promise<RedisOutcome> {
     const { node, requestBytesMax, options, pause, lookups } = this.#parts;
     const { commands = [], seed = this.#newSeed() } = request;
-    if (hasTooManyWords(commands, requestBytesMax)) {
+    if (node.features.level < release03Level && hasTooManyWords(commands, requestBytesMax)) {
       throw new QuorateError("requestTooLarge");
     }
     const isFull = !node.dataQuota.hasSpaceFor(0) && !node.dataQuota.isFreeingSpace;

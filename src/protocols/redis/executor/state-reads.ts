@@ -135,7 +135,7 @@ export class StateReads {
     const seed = this.#rng.below(0x1_0000_0000);
     let uses: KeyUses | undefined;
     const execute: DataRead<T> = (data, nowMs, horizon) => {
-      const execution = this.#execution(caller, data, nowMs, horizon, seed, true);
+      const execution = this.#execution(caller, data, nowMs, horizon, seed);
       // It is called again if something was not in memory.
       uses = execution.uses;
       return read(execution);
@@ -162,38 +162,34 @@ export class StateReads {
       ranges,
       elementCount,
       (data, nowMs, horizon) => {
-        const execution = this.#execution(caller, data, nowMs, horizon, seed, true);
+        const execution = this.#execution(caller, data, nowMs, horizon, seed);
         const replies = read(execution);
-        return (pinned) =>
-          completeReplies(execution, replies, {
-            pinned,
-            isAbandoned,
-            executionOn: (reader) => this.#execution(caller, reader, nowMs, horizon, seed, false),
-            onUsed: (uses) => this.#lookups.record(uses),
-          });
+        const keySpaceOn = (reader: DataReader) => new KeySpace(reader).within(horizon);
+        return (pinned) => {
+          this.#lookups.record(execution.uses);
+          return completeReplies(execution, replies, { pinned, isAbandoned, keySpaceOn });
+        };
       },
     );
   }
 
-  /** `isLatest` unless `data` is of a pinned revision. */
   #execution(
     caller: Caller,
     data: DataReader,
     nowMs: number,
     horizon: ExpiryHorizon | undefined,
     seed: number,
-    isLatest: boolean,
   ): Execution {
     const { auth, dataReads, features } = this.#node;
     const uses = new KeyUses();
-    const places = isLatest ? this.#places.at(data, dataReads.revision) : undefined;
+    const places = this.#places.at(data, dataReads.revision);
     const keySpace = new KeySpace(data, undefined, uses.add, places).within(horizon);
     const clockMs = Math.max(nowMs, keySpace.clockMs);
     const limits = {
       clusterLevel: features.level,
       permissions: auth.enabled ? permissionsOf(auth, caller) : undefined,
       acl: aclOf(auth, caller.user),
-      elementsAtOnceMax: isLatest ? this.#options.elementsAtOnceMax : undefined,
+      elementsAtOnceMax: this.#options.elementsAtOnceMax,
     };
     return new Execution(keySpace, clockMs, seed, this.#scripts, usualSender, limits, uses);
   }

@@ -42,7 +42,7 @@ export function* writeLargeValue(value: LargeValue): ReadSteps<void> {
       return yield* writeElements(
         value,
         kinds.list,
-        (database, count) => database.collection(key, type).visitOf(count, false),
+        (database, count) => database.collection(key, type).visitKeys(count),
         (database) => new ListElements(database.collection(key, type)).visitOf(0, all, file.string),
       );
     case "set":

@@ -29,12 +29,9 @@ export class PinnedDatabase {
     return result as T;
   }
 
-  /** Makes the visit that `open` returns, if there is one. */
-  *visit(open: (opened: OpenDatabase) => Visit | undefined): ReadSteps<void> {
-    const visit = yield* this.read(open);
-    if (visit !== undefined) {
-      yield* visit.inSteps(this.#pinned);
-    }
+  /** Makes the visit that `open` returns. */
+  *visit(open: (opened: OpenDatabase) => Visit): ReadSteps<void> {
+    yield* (yield* this.read(open)).inSteps(this.#pinned);
   }
 }
 

@@ -3,15 +3,7 @@
 // since 4.0 reads them, one since 7.0 streams, and one since 7.4 a hash whose fields have
 // deadlines.
 
-import {
-  concatBytes,
-  emptyBytes,
-  equalBytes,
-  finish,
-  type Steps,
-  utf8,
-  writeU32,
-} from "../../../base/index.ts";
+import { concatBytes, emptyBytes, equalBytes, utf8, writeU32 } from "../../../base/index.ts";
 import type { HashField, ScoredMember } from "../../../state/keyspace/index.ts";
 import { floatOf } from "../commands/arguments/arguments.ts";
 import { RdbReader, RdbFormatError } from "./rdb-reader.ts";
@@ -396,25 +388,16 @@ export function rdbValueBytes(value: RdbValue): Uint8Array {
 
 /** What DUMP answers and RESTORE takes: a value, the version of its format and a checksum. */
 export function dumpOf(value: Uint8Array, version: number): Uint8Array {
-  return finish(dumpInSteps([value], version));
-}
-
-/** The same for a value in parts. */
-export function* dumpInSteps(parts: readonly Uint8Array[], version: number): Steps<Uint8Array> {
   const foot = new Uint8Array(footBytes);
   foot[0] = version;
-  const bytes = concatBytes([...parts, foot]);
+  const bytes = concatBytes([value, foot]);
   const end = bytes.length - checksumBytes;
   const checksum = new Checksum();
-  for (let at = 0; at < end; at += stepBytes) {
-    yield;
-    checksum.update(bytes.subarray(at, Math.min(end, at + stepBytes)));
-  }
+  checksum.update(bytes.subarray(0, end));
   bytes.set(checksum.bytes, end);
   return bytes;
 }
 
-const stepBytes = 1024 * 1024;
 const checksumBytes = 8;
 /** The version of the format (2 bytes, little endian) and the checksum of all before it. */
 const footBytes = 2 + checksumBytes;

@@ -1,5 +1,4 @@
-// A large reply that is encoded while its collection is read: bulk strings, and the arrays and
-// numbers among them. An object for each element would cost several times as much.
+// A reply that is encoded while its collection is read: bulk strings, and arrays of them.
 
 import {
   concatBytes,
@@ -11,26 +10,20 @@ import {
   totalLength,
   utf8,
 } from "../../../base/index.ts";
+import { formatDouble } from "./doubles.ts";
 
-type Item = Uint8Array | number | null | readonly Item[];
+type Item = Uint8Array | readonly Item[];
 
 /** The type in RESP3; in RESP2 all are arrays. */
-export type Shape = "array" | "set" | "map" | "pairs" | "scores";
+export type Shape = "array" | "set" | "map" | "scores";
 
-/** Replies with fewer strings are plain arrays. */
-export const listedMax = 256;
-
-const firstChunkBytes = 4 * 1024;
+const firstChunkBytes = 512;
 const chunkBytes = 64 * 1024;
 /** The largest framing of an item: its marker, its length and two line ends. */
 const overheadBytes = 20;
-/** The same for a string below 100 kB. */
-const framingBytes = 10;
 
 const [dollar, star, comma, zero, carriageReturn, lineFeed] = [0x24, 0x2a, 0x2c, 0x30, 0x0d, 0x0a];
-const [colon, minus, percent] = [0x3a, 0x2d, 0x25];
 const pairHead = utf8("*2\r\n");
-const resp3Null = utf8("_\r\n");
 
 export class BulkStrings {
   readonly kind = "bulkStrings";
@@ -40,15 +33,13 @@ export class BulkStrings {
   readonly #full: Uint8Array[] = [];
   #chunk: Uint8Array = emptyBytes;
   #at = 0;
-  /** For each chunk, the offsets of doubles, nulls and maps, which differ in RESP3. */
-  readonly #differences: (number[] | undefined)[] = [];
 
-  /** Few strings of `textBytes` together get a chunk of their size. */
-  constructor(shape: Shape, expected?: { readonly count: number; readonly textBytes: number }) {
+  constructor(shape: Shape) {
     this.shape = shape;
-    if (expected !== undefined) {
-      this.#chunk = newBytes(expected.textBytes + expected.count * framingBytes + overheadBytes);
-    }
+  }
+
+  get reply(): this {
+    return this;
   }
 
   /** The total size of `chunks`. */
@@ -56,20 +47,12 @@ export class BulkStrings {
     return totalLength(this.#full) + this.#at;
   }
 
-  /** The RESP2 encoding. */
+  /** The encoding, but for scores in RESP3. */
   get chunks(): readonly Uint8Array[] {
     return [...this.#full, partOf(this.#chunk, 0, this.#at)];
   }
 
-  /** The RESP3 encoding. */
-  get resp3Chunks(): readonly Uint8Array[] {
-    return this.chunks.map((chunk, index) => {
-      const differences = this.#differences[index];
-      return differences === undefined ? chunk : toResp3(chunk, differences);
-    });
-  }
-
-  /** One by one, doubles as strings. */
+  /** One by one, scores as strings. */
   get items(): readonly Item[] {
     const bytes = concatBytes(this.chunks);
     let at = 0;
@@ -78,9 +61,6 @@ export class BulkStrings {
       const lineEnd = bytes.indexOf(carriageReturn, at);
       const length = Number(fromUtf8(bytes.subarray(at + 1, lineEnd)));
       at = lineEnd + 2;
-      if (marker === colon || length < 0) {
-        return marker === colon ? length : null;
-      }
       if (marker === star) {
         return Array.from({ length }, next);
       }
@@ -90,32 +70,12 @@ export class BulkStrings {
     return Array.from({ length: this.count }, next);
   }
 
-  /** All strings, nested ones too, as views; a null is an empty one. There must be no numbers. */
-  *strings(): Iterable<Uint8Array> {
-    for (const chunk of this.chunks) {
-      for (let at = 0; at < chunk.length;) {
-        const marker = chunk[at];
-        const isNull = chunk[at + 1] === minus;
-        let length = 0;
-        for (at++; chunk[at] !== carriageReturn; at++) {
-          length = 10 * length + (chunk[at] as number) - zero;
-        }
-        at += 2;
-        if (marker === dollar) {
-          yield isNull ? emptyBytes : partOf(chunk, at, at + length);
-          at += isNull ? 0 : length + 2;
-        }
-      }
-    }
-  }
-
-  /** The RESP3 encoding of pairs: an array for each, with scores as doubles. */
+  /** The RESP3 encoding of members with scores: an array for each, with a double. */
   get nestedChunks(): readonly Uint8Array[] {
-    const hasScores = this.shape === "scores";
     let isSecond = false;
     return this.chunks.map((chunk) => {
       // The shortest string has six bytes.
-      const nested = new Uint8Array(2 * chunk.length);
+      const nested = newBytes(2 * chunk.length);
       let to = 0;
       for (let at = 0; at < chunk.length; isSecond = !isSecond) {
         let length = 0;
@@ -127,7 +87,7 @@ export class BulkStrings {
         if (!isSecond) {
           nested.set(pairHead, to);
           to += pairHead.length;
-        } else if (hasScores) {
+        } else {
           nested[to++] = comma;
           at = start + 2;
         }
@@ -135,20 +95,8 @@ export class BulkStrings {
           nested[to++] = chunk[at++] as number;
         }
       }
-      return nested.slice(0, to);
+      return partOf(nested, 0, to);
     });
-  }
-
-  /** The next `length` items form a nested array. */
-  beginArray(length: number): void {
-    this.#at = this.#begin(star, length, 0);
-    this.count += 1 - length;
-  }
-
-  /** The same for a map, of which `length` counts names and values. */
-  beginMap(length: number): void {
-    this.#noteDifference(0);
-    this.beginArray(length);
   }
 
   readonly add = (bytes: Uint8Array, start: number, end: number): void => {
@@ -158,42 +106,25 @@ export class BulkStrings {
     this.#end(at + length);
   };
 
+  addScore(score: number): void {
+    this.#addText(formatDouble(score));
+  }
+
+  addEntry(id: string, fields: readonly Uint8Array[]): void {
+    this.#at = this.#begin(star, 2, 0);
+    this.#addText(id);
+    this.#at = this.#begin(star, fields.length, 0);
+    fields.forEach((field) => this.add(field, 0, field.length));
+    this.count -= fields.length;
+  }
+
   /** Characters up to U+007F. */
-  addText(text: string): void {
-    this.#end(this.#putText(this.#begin(dollar, text.length, text.length), text));
-  }
-
-  addInteger(value: number | bigint): void {
-    this.#addLine(`:${value}`);
-  }
-
-  addDouble(text: string): void {
-    this.#noteDifference(text.length);
-    this.addText(text);
-  }
-
-  addNull(isArray: boolean): void {
-    this.#noteDifference(3);
-    this.#addLine(isArray ? "*-1" : "$-1");
-  }
-
-  /** Marks the next item, of this size, as one that differs in RESP3. */
-  #noteDifference(sizeBytes: number): void {
-    this.#reserve(sizeBytes);
-    (this.#differences[this.#full.length] ??= []).push(this.#at);
-  }
-
-  #addLine(text: string): void {
-    this.#reserve(text.length);
-    this.#end(this.#putText(this.#at, text));
-  }
-
-  /** Returns where it ends. */
-  #putText(at: number, text: string): number {
+  #addText(text: string): void {
+    const at = this.#begin(dollar, text.length, text.length);
     for (let i = 0; i < text.length; i++) {
       this.#chunk[at + i] = text.charCodeAt(i);
     }
-    return at + text.length;
+    this.#end(at + text.length);
   }
 
   #reserve(sizeBytes: number): void {
@@ -203,7 +134,7 @@ export class BulkStrings {
       }
       // They grow, since a reply may have thousands of short ones in it.
       const grownBytes = Math.min(chunkBytes, firstChunkBytes + 4 * this.#chunk.length);
-      this.#chunk = new Uint8Array(Math.max(grownBytes, sizeBytes + overheadBytes));
+      this.#chunk = newBytes(Math.max(grownBytes, sizeBytes + overheadBytes));
       this.#at = 0;
     }
   }
@@ -233,29 +164,4 @@ export class BulkStrings {
     this.#at = at + 2;
     this.count++;
   }
-}
-
-/** Converts a chunk to RESP3, by replacing the first line of the items at `starts`. */
-function toResp3(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
-  const changed = new Uint8Array(chunk.length);
-  let at = 0;
-  let to = 0;
-  for (const start of starts) {
-    putPart(changed, to, chunk, at, start - at);
-    to += start - at;
-    at = chunk.indexOf(lineFeed, start) + 1;
-    if (chunk[start + 1] === minus) {
-      changed.set(resp3Null, to);
-      to += resp3Null.length;
-    } else if (chunk[start] === star) {
-      const pairs = utf8(`${Number(fromUtf8(chunk.subarray(start + 1, at))) / 2}\r\n`);
-      changed[to++] = percent;
-      changed.set(pairs, to);
-      to += pairs.length;
-    } else {
-      changed[to++] = comma;
-    }
-  }
-  putPart(changed, to, chunk, at, chunk.length - at);
-  return changed.subarray(0, to + chunk.length - at);
 }

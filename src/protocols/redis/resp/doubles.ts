@@ -1,7 +1,6 @@
 // Formats doubles as Redis does.
 
 import { utf8 } from "../../../base/index.ts";
-import type { DoubleReply } from "./reply.ts";
 
 /**
  * The shortest form that reads back as the same number, with an exponent where Redis writes one:
@@ -21,10 +20,6 @@ export function formatDouble(value: number): string {
   const decimals = text.length - text.indexOf(".") - 1;
   const isMedium = Math.abs(value) >= 0.001 && Math.abs(value) < 10_000;
   return decimals <= 6 || isMedium ? text : value.toExponential();
-}
-
-export function textOfDouble({ value, exactText }: DoubleReply): string {
-  return exactText ?? formatDouble(value);
 }
 
 function formatHuge(value: number): string {

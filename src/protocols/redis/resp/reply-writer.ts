@@ -2,7 +2,6 @@
 
 import { Output } from "../../../net/listener/index.ts";
 import { BulkStrings } from "./bulk-strings.ts";
-import { textOfDouble } from "./doubles.ts";
 import {
   type BigNumberReply,
   type BooleanReply,
@@ -76,7 +75,7 @@ export class ReplyWriter extends Output {
     } else if (reply instanceof NullArray) {
       this.text(isResp3 ? "_\r\n" : "*-1\r\n");
     } else if (reply instanceof DoubleReply) {
-      this.#double(textOfDouble(reply), isResp3);
+      this.#double(reply.text, isResp3);
     } else if (reply instanceof MapReply) {
       const { items } = reply;
       this.#items(isResp3 ? markers.map : markers.array, items.length / (isResp3 ? 2 : 1), items);
@@ -131,11 +130,10 @@ export class ReplyWriter extends Output {
 
   #strings(strings: BulkStrings, isResp3: boolean): void {
     const { shape, count } = strings;
-    const hasPairs = shape === "pairs" || shape === "scores";
-    const isNested = isResp3 && hasPairs;
-    const marker = isResp3 && !hasPairs ? markers[shape] : markers.array;
+    const isNested = isResp3 && shape === "scores";
+    const marker = isResp3 && shape !== "scores" ? markers[shape] : markers.array;
     this.decimalLine(marker, isNested || (isResp3 && shape === "map") ? count / 2 : count);
-    const chunks = isNested ? strings.nestedChunks : isResp3 ? strings.resp3Chunks : strings.chunks;
+    const chunks = isNested ? strings.nestedChunks : strings.chunks;
     for (const chunk of chunks) {
       this.bytes(chunk);
     }

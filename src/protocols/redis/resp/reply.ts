@@ -9,6 +9,7 @@
 
 import { StacklessError, utf8 } from "../../../base/index.ts";
 import type { BulkStrings } from "./bulk-strings.ts";
+import { formatDouble } from "./doubles.ts";
 
 export type Reply =
   | Uint8Array
@@ -76,6 +77,10 @@ export class DoubleReply {
   constructor(value: number, exactText?: string) {
     this.value = value;
     this.exactText = exactText;
+  }
+
+  get text(): string {
+    return this.exactText ?? formatDouble(this.value);
   }
 }
 

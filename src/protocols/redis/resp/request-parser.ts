@@ -30,7 +30,10 @@ export const limits = {
   anonymousBulkBytesMax: 16 * 1024,
 } as const;
 
-/** What is kept in memory of one request, or of one transaction that is being sent. */
+/**
+ * What is kept in memory of one request, or of one transaction that is being sent.
+ * @limit redis: Memory of a request, with 200 bytes for each argument. It is refused.
+ */
 export const requestBytesMax: number = 64 * 1024 * 1024;
 /** What an argument takes beside its bytes. */
 export const argumentOverheadBytes = 200;

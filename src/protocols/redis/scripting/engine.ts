@@ -32,17 +32,21 @@ import { ScriptResult } from "./script-result.ts";
 import { wasm } from "./web-assembly.ts";
 
 /**
- * Instructions that a script may execute: some tenths of a second, and the same everywhere.
- * @limit scripts: Lua steps of a script; a command call counts as 400. It is rolled back.
+ * Instructions that a script may execute: a few seconds, and the same everywhere.
+ * @limit scripts: Lua steps of a script. It is rolled back.
  */
-const commonStepsMax = 50_000_000;
+const commonStepsMax = 250_000_000;
+/** Calls count there too. */
+const release02StepsMax = 50_000_000;
 /** @limit scripts: Lua steps to load a function library. `FUNCTION LOAD` fails. */
 const loadingStepsMax = 5_000_000;
 /** What loading costs beside, and how much for each byte of its text. */
 const stepsPerLibrary = 10_000;
 const stepsPerByte = 2;
-/** A command counts as so many. */
+/** A call takes as long as so many. */
 const stepsPerCommand = 400;
+/** What bounds the calls, with the work of their commands. */
+const workPerCommand = 100;
 /** Of Lua's own loops. An ordinary instruction takes fewer, so its steps are used up first. */
 const iterationsPerStep = 8;
 /** A state that has grown beyond is given back. */
@@ -104,7 +108,7 @@ export class LuaEngine implements ScriptEngine {
     if (isWeighted === this.#isWeighted) {
       return this;
     }
-    this.#other ??= new LuaEngine(this.#stepsMax, isWeighted);
+    this.#other ??= new LuaEngine(Math.min(this.#stepsMax, release02StepsMax), isWeighted);
     return this.#other;
   }
 
@@ -157,13 +161,19 @@ export class LuaEngine implements ScriptEngine {
   /** `start` calls what is on the stack, and leaves a result or an error. */
   #execute(lua: LuaState, host: ScriptHost, name: string, start: () => boolean): Reply {
     const { random, work } = host;
+    let callSteps = 0;
     const run = new Run({
       random,
       work,
       knows: (name) => host.knows(name),
       permits: (name, args) => host.permits(name, args),
       call: (name, args, usesReply) => {
-        this.#count(stepsPerCommand);
+        if (this.#isWeighted) {
+          callSteps += stepsPerCommand;
+          work.spend(workPerCommand);
+        } else {
+          this.#count(stepsPerCommand);
+        }
         return host.call(name, args, usesReply);
       },
       took: () => undefined,
@@ -175,7 +185,7 @@ export class LuaEngine implements ScriptEngine {
       );
     } finally {
       work.steps += stepsOfLoops(lua);
-      host.took(run.steps);
+      host.took(run.steps + callSteps);
       this.#end(lua);
     }
   }

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { AssertionError, StorageError } from "../../../base/index.ts";
 import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
-import { heapBytesMax } from "./lua-heap.ts";
+import { heapBytesOf } from "./lua-heap.ts";
 import { luaPatches, weightedLuaPatches, withMemory } from "./lua-patches.ts";
 import { asWasmFunction, wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
@@ -67,7 +67,7 @@ function compile(isWeighted: boolean): object {
     if (sha256 !== fileSha256) {
       throw new StorageError(`${file} is not the file that all members use`);
     }
-    const whole = withMemory(bytes, belowHeapBytesMax + heapBytesMax);
+    const whole = withMemory(bytes, belowHeapBytesMax + heapBytesOf(isWeighted));
     const patches = isWeighted ? weightedLuaPatches : luaPatches;
     compiled = new wasm.Module(withLoopCounter(whole, isWeighted, patches));
     modules.set(isWeighted, compiled);

@@ -14,7 +14,15 @@ const fineCount = fineBytesMax / granuleBytes;
 const sizeCount = fineCount + 1 + 4 * 21;
 
 /** @limit scripts: Memory of a script. It is rolled back. */
-export const heapBytesMax: number = 64 * 1024 * 1024;
+const heapBytesMax = 256 * 1024 * 1024;
+const release02HeapBytesMax = 64 * 1024 * 1024;
+/** @limit scripts: Length of a string that a library function makes. It is rolled back. */
+export const textBytesMax: number = 64 * 1024 * 1024;
+
+/** `isWeighted` is as in `StateOptions`. */
+export function heapBytesOf(isWeighted: boolean): number {
+  return isWeighted ? heapBytesMax : release02HeapBytesMax;
+}
 
 /** Larger free blocks are left out of copies. */
 const copiedFreeBytesMax = 1024;
@@ -44,16 +52,18 @@ export class LuaHeap {
   readonly words: Int32Array;
   readonly doubles: Float64Array;
   readonly #start: number;
+  readonly #bytesMax: number;
   readonly #onFull: () => never;
   #end: number;
   /** The first free block of each size; each names the next one in its first word. */
   readonly #free: Int32Array = new Int32Array(sizeCount);
 
   /** `onFull` throws. */
-  constructor({ buffer }: WasmMemory, start: number, onFull: () => never) {
-    assert(start + heapBytesMax <= buffer.byteLength, "the memory of Lua has room for its heap");
+  constructor({ buffer }: WasmMemory, start: number, bytesMax: number, onFull: () => never) {
+    assert(start + bytesMax <= buffer.byteLength, "the memory of Lua has room for its heap");
     this.#start = start;
     this.#end = start;
+    this.#bytesMax = bytesMax;
     this.#onFull = onFull;
     this.bytes = new Uint8Array(buffer);
     this.words = new Int32Array(buffer);
@@ -137,7 +147,7 @@ export class LuaHeap {
     }
     const start = this.#end;
     const end = start + bytesOf(size);
-    if (!(end - this.#start <= heapBytesMax)) {
+    if (!(end - this.#start <= this.#bytesMax)) {
       this.#onFull();
     }
     this.#end = end;

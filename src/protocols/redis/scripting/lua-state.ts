@@ -12,7 +12,7 @@ import { StringCache } from "./string-cache.ts";
 import { LoopCounter } from "./loop-counter.ts";
 import { instantiateLua, type LuaCode, placeFunction } from "./lua-code.ts";
 import { LuaError, LuaLimitError } from "./lua-error.ts";
-import { type HeapCopy, LuaHeap } from "./lua-heap.ts";
+import { heapBytesOf, type HeapCopy, LuaHeap } from "./lua-heap.ts";
 import * as layout from "./lua-layout.ts";
 import { copyValue, elementAt, hasFields, isMarked, slotsOf } from "./lua-tables.ts";
 import type { StateOptions } from "./state-options.ts";
@@ -72,7 +72,7 @@ export class LuaState {
     this.#dataEnd = code.emscripten_stack_get_end();
     this.#stackStart = code.emscripten_stack_get_base();
     const heapStart = (this.#stackStart + otherHeapBytes + 15) & ~15;
-    const heap = new LuaHeap(code.memory, heapStart, onFull);
+    const heap = new LuaHeap(code.memory, heapStart, heapBytesOf(isWeighted), onFull);
     this.#heap = heap;
     this.loops = new LoopCounter(heap, isWeighted);
     const allocate = placeFunction(code, 4, (_, block, oldBytes, newBytes) => {

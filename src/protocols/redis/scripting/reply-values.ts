@@ -1,7 +1,6 @@
 // Converts replies of commands to Lua values.
 
 import { utf8 } from "../../../base/index.ts";
-import { textOfDouble } from "../resp/doubles.ts";
 import {
   DoubleReply,
   ErrorReply,
@@ -52,7 +51,7 @@ export function pushReply(lua: LuaState, reply: Reply, protocol: ScriptProtocol)
   } else if (protocol === 3) {
     pushTyped(lua, reply);
   } else if (reply instanceof DoubleReply) {
-    lua.pushBytes(utf8(textOfDouble(reply)));
+    lua.pushBytes(utf8(reply.text));
   } else if (reply instanceof VerbatimReply) {
     lua.pushText(reply.text);
   } else if (reply instanceof KeyedReply) {

@@ -3,7 +3,7 @@
 import type { LuaLimitError } from "./lua-error.ts";
 
 export interface StateOptions {
-  /** False for release 0.2, where converting numbers counts far less than it takes. */
+  /** False for release 0.2, which has lower limits and counts too little for converting numbers. */
   readonly isWeighted: boolean;
   /** Called after each `stepsPerCall` instructions. May throw, as may `onFull`. */
   readonly onSteps: () => void;

@@ -48,7 +48,9 @@ export class ScriptCalls {
   /** Wraps `next`. */
   observe(next: OnExecuted | undefined): OnExecuted {
     return (at, changes, index, called) => {
-      this.called.set(at, called);
+      if (called !== undefined || this.called.has(at)) {
+        this.called.set(at, called);
+      }
       next?.(at, changes, index, called);
     };
   }

@@ -3,13 +3,12 @@
 import type { ClientOrigin } from "../../../admission/index.ts";
 import type { Caller } from "../../../base/index.ts";
 import type { ClientAccess } from "../acl/client-access.ts";
-import type { CommandSpec } from "../commands/spec.ts";
 import type { Requester } from "../executor/contract.ts";
-import type { Answer } from "../resp/answer.ts";
 import type { PushTarget } from "../resp/push-target.ts";
 import type { ProtocolVersion } from "../resp/reply-writer.ts";
 import type { TrackedClient } from "../tracking/tracked-client.ts";
 import type { WatchedKeys, WatchRegistry } from "./watched-keys.ts";
+import type { QueuedCommands } from "./queued-commands.ts";
 
 /** The connection, as commands see it. */
 export interface Link extends ClientOrigin, PushTarget, Requester {
@@ -25,22 +24,6 @@ export interface Link extends ClientOrigin, PushTarget, Requester {
 
 /** As set by CLIENT REPLY; "skip" suppresses the reply to the next command. */
 export type ReplyMode = "on" | "off" | "skip";
-
-export interface QueuedCommand {
-  readonly spec: CommandSpec;
-  readonly name: string;
-  readonly args: readonly Uint8Array[];
-  /** Undefined for a data command, which goes to the executor. */
-  readonly execute: (() => Answer | Promise<Answer>) | undefined;
-}
-
-/** The commands that were sent since MULTI. */
-export class QueuedCommands {
-  readonly commands: QueuedCommand[] = [];
-  /** A command was refused, so EXEC does nothing. */
-  isBroken = false;
-  sizeBytes = 0;
-}
 
 export class Session {
   readonly id: number;

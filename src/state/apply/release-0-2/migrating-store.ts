@@ -103,7 +103,7 @@ abstract class ForwardingReader implements DataReader {
     wantsValues: boolean,
     visitor: RowVisitor,
   ): void {
-    this.reader.visit?.(start, end, limit, isReverse, wantsValues, visitor);
+    this.reader.visit(start, end, limit, isReverse, wantsValues, visitor);
   }
 }
 

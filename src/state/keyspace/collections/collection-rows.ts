@@ -5,9 +5,6 @@ import type { ValueRow } from "../../records/contract.ts";
 import type { PackedMap } from "./packed-map.ts";
 import type { Work } from "../work.ts";
 
-/** As `Collection.set` takes it. */
-export type CollectionRow = readonly [key: Uint8Array, value: Uint8Array];
-
 /** The batch size of an iteration that may end early. */
 export const walkedRows = 256;
 

@@ -6,7 +6,6 @@
 
 import {
   compareBytes,
-  copyOfPart,
   emptyBytes,
   newBytes,
   partOf,
@@ -28,8 +27,8 @@ import type { ExpiryHorizon } from "../expiry/expiry-horizon.ts";
 import { PackedMap, packedElementsMax } from "./packed-map.ts";
 import { recordKeys } from "./scratch-keys.ts";
 import { abandonedKey, droppedKey, elementBound } from "../records.ts";
-import { Visit } from "./visit.ts";
-import type { Work } from "../work.ts";
+import { MemoryVisit, RecordVisit, type Visit } from "./visit.ts";
+import { readBytesPerStep, TooMuchWork, type Work } from "../work.ts";
 
 /** The first batch of an iteration is small, since it may end soon. */
 const firstWalkedRows = 8;
@@ -56,6 +55,14 @@ export interface CollectionState {
   store(): void;
 }
 
+/** The first `limit` elements of [start, end), or the last ones backwards. */
+export interface ElementRange {
+  readonly start: Uint8Array | undefined;
+  readonly end: Uint8Array | undefined;
+  readonly limit: number;
+  readonly isReverse: boolean;
+}
+
 export type ElementSearch = Omit<SearchQuery, "start" | "end" | "bytesMax">;
 export type Matches = Omit<SearchResult, "valueBytes">;
 
@@ -74,6 +81,8 @@ export class Collection {
   #end: Uint8Array = emptyBytes;
   /** A large collection is known not to be empty. */
   #isFilled = false;
+  /** Of a large one, once it was counted. */
+  #size: number | undefined;
 
   /** `stored` is the small form; it is of no meaning for a large one, which has an `id`. */
   constructor(store: CollectionStore, stored: Uint8Array, id: number, dueMs: number) {
@@ -89,6 +98,10 @@ export class Collection {
 
   get work(): Work {
     return this.#store.work;
+  }
+
+  get isReadOnly(): boolean {
+    return this.#store.isReadOnly;
   }
 
   /** 0 while it is small. */
@@ -119,7 +132,15 @@ export class Collection {
   }
 
   get size(): number {
-    return this.#packed?.size ?? this.#store.reader.count(this.#prefix, this.#end);
+    if (this.#packed !== undefined) {
+      return this.#packed.size;
+    }
+    if (this.#size === undefined) {
+      this.#size = this.#store.reader.count(this.#prefix, this.#end);
+    } else {
+      this.#store.writer.expendReads?.(1);
+    }
+    return this.#size;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -152,7 +173,14 @@ export class Collection {
       return isNew;
     }
     this.#isFilled = true;
-    return this.#store.writer.put(this.#elementOf(key), value);
+    return this.#counted(this.#store.writer.put(this.#elementOf(key), value), 1);
+  }
+
+  #counted(isChanged: boolean, added: 1 | -1): boolean {
+    if (isChanged && this.#size !== undefined) {
+      this.#size += added;
+    }
+    return isChanged;
   }
 
   /** Returns whether it was there. */
@@ -161,7 +189,7 @@ export class Collection {
     this.#isFilled = false;
     const isDeleted =
       this.#packed === undefined
-        ? this.#store.writer.delete(this.#elementOf(key))
+        ? this.#counted(this.#store.writer.delete(this.#elementOf(key)), -1)
         : this.#packed.delete(key);
     this.isChanged ||= isDeleted;
     return isDeleted;
@@ -174,6 +202,7 @@ export class Collection {
       this.#store.writer.put(droppedKey(this.#id), emptyBytes);
     }
     this.state = undefined;
+    this.#size = undefined;
     this.#id = 0;
     this.#dueMs = 0;
     this.counter = 0;
@@ -288,8 +317,8 @@ export class Collection {
     if (this.#packed !== undefined) {
       return packedPart(this.#packed, work, limit, start, end, isReverse, rowAt);
     }
-    const rows = reader.rows(this.#recordOf(start), this.#endOf(end), limit, isReverse);
-    work.read(1 + rows.length, 0);
+    const rows = reader.rows(...this.#listable(start, end, limit), limit, isReverse);
+    work.unpack(1 + rows.length, 0);
     return rows.map((row) => new ElementRow(row, this.#prefix.length, work));
   }
 
@@ -305,12 +334,21 @@ export class Collection {
     if (this.#packed !== undefined) {
       return packedPart(this.#packed, work, limit, start, end, isReverse, keyAt);
     }
-    const from = this.#recordOf(start);
     const readBytesMax = Math.min(bytesMax, work.readableBytes);
-    const keys = reader.keys(from, this.#endOf(end), limit, isReverse, readBytesMax);
+    const keys = reader.keys(...this.#listable(start, end, limit), limit, isReverse, readBytesMax);
     // Throws if the bound on work has cut them short.
-    work.read(1 + keys.length, totalLength(keys));
+    work.unpack(1 + keys.length, totalLength(keys));
     return keys.map((key) => partOf(key, this.#prefix.length));
+  }
+
+  /** The bounds of the records. Throws TooMuchWork if a list of them would fill the memory. */
+  #listable(start: Uint8Array, end: Uint8Array | undefined, limit: number) {
+    const { reader, work } = this.#store;
+    const bounds = [this.#recordOf(start), this.#endOf(end)] as const;
+    if (limit > work.holdableElements && reader.count(...bounds) > work.holdableElements) {
+      throw new TooMuchWork("a command lists too many elements");
+    }
+    return bounds;
   }
 
   /** Whether `search` can be called: for a large one. */
@@ -338,55 +376,47 @@ export class Collection {
     return { ranks, keys: keys.map(ownPart), rowCount, pausedAt: pausedAt && ownPart(pausedAt) };
   }
 
-  /** Whether `visitOf` can be called: only in a read, on a large collection. */
-  get isVisitable(): boolean {
-    const { isReadOnly, reader } = this.#store;
-    return this.#packed === undefined && isReadOnly && reader.visit !== undefined;
-  }
-
   /**
-   * A visitor over the elements that `rows` or `keys` would return, at a fraction of their cost.
+   * Visits the keys of `keys`, at a fraction of its cost, and counts as the same work. Nothing may
+   * be written meanwhile.
    */
-  visitOf(
-    visitor: RowVisitor,
-    wantsValues: boolean,
-    limit: number = Number.MAX_SAFE_INTEGER,
-    start: Uint8Array = emptyBytes,
-    end?: Uint8Array,
-    isReverse = false,
-  ): Visit {
+  visitKeys(take: TakePart, part: Partial<ElementRange> = {}): Visit {
     const { length } = this.#prefix;
-    const { reader, work } = this.#store;
-    return new Visit(
-      reader,
-      { start: this.#recordOf(start), end: this.#endOf(end), limit, isReverse, wantsValues },
-      (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
-        work.read(1, keyEnd - keyStart + (wantsValues ? valueEnd - valueStart : 0));
-        visitor(key, keyStart + length, keyEnd, value, valueStart, valueEnd);
-      },
-    );
+    let uncountedBytes = 0;
+    this.#store.work.read(1, 0);
+    return this.#visit(part, false, (key, start, end) => {
+      uncountedBytes += end - start;
+      this.countRead(uncountedBytes, 1);
+      uncountedBytes %= readBytesPerStep;
+      take(key, start + length, end);
+    });
   }
 
-  /** Whether `visitRows` can be called: only in a read. */
-  get areRowsVisitable(): boolean {
-    return this.#packed === undefined ? this.isVisitable : this.#store.isReadOnly;
+  /** The same for `rows`, where all values are used. The visitor counts the keys that it uses. */
+  visitRows(visitor: RowVisitor, part: Partial<ElementRange> = {}): Visit {
+    const { length } = this.#prefix;
+    this.#store.work.read(1, 0);
+    return this.#visit(part, true, (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+      this.countRead(valueEnd - valueStart, 1);
+      visitor(key, keyStart + length, keyEnd, value, valueStart, valueEnd);
+    });
   }
 
-  /** Visits the elements of [start, end) at once, and perhaps others. Their bytes stay valid. */
-  visitRows(visitor: RowVisitor, start: Uint8Array, end: Uint8Array): void {
-    if (this.#packed === undefined) {
-      const show: RowVisitor = (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
-        const ownKey = copyOfPart(key, keyStart, keyEnd);
-        const ownValue = copyOfPart(value, valueStart, valueEnd);
-        visitor(ownKey, 0, ownKey.length, ownValue, 0, ownValue.length);
-      };
-      this.visitOf(show, true, Number.MAX_SAFE_INTEGER, start, end).run();
-    } else {
-      this.#packed.visit((key, keyStart, keyEnd, value, valueStart, valueEnd) => {
-        this.#store.work.read(1, 0);
-        visitor(key, keyStart, keyEnd, value, valueStart, valueEnd);
-      });
-    }
+  /** The bytes of a small collection were counted with its record. */
+  countRead(bytes: number, elements = 0): void {
+    this.#store.work.read(elements, this.#packed === undefined ? bytes : 0);
+  }
+
+  #visit(part: Partial<ElementRange>, wantsValues: boolean, visitor: RowVisitor): Visit {
+    const { limit = Number.MAX_SAFE_INTEGER, start = emptyBytes, end, isReverse = false } = part;
+    const packed = this.#packed;
+    return packed === undefined
+      ? new RecordVisit(
+          this.#store.reader,
+          { start: this.#recordOf(start), end: this.#endOf(end), limit, isReverse, wantsValues },
+          visitor,
+        )
+      : new MemoryVisit(() => packed.visit(visitor, limit, start, end, isReverse));
   }
 
   /** Iterates lazily over the elements of [start, end), in either direction. */
@@ -399,38 +429,22 @@ export class Collection {
   }
 
   /** The same without the values. */
-  walkKeys(
-    start?: Uint8Array,
-    end?: Uint8Array,
-    firstLimit: number = this.#firstWalked(),
-  ): Iterable<Uint8Array> {
-    return walk(
-      (limit, from, to) => this.keys(limit, from, to),
-      firstLimit,
-      (key) => key,
-      start,
-      end,
-      false,
-    );
+  walkKeys(start?: Uint8Array, end?: Uint8Array): Iterable<Uint8Array> {
+    const read: Read<Uint8Array> = (limit, from, to) => this.keys(limit, from, to);
+    return walk(read, this.#firstWalked(), (key) => key, start, end, false);
   }
 
-  /** Visits the keys of `walkKeys`. Nothing may be written meanwhile. */
-  visitKeys(take: TakePart, start?: Uint8Array, end?: Uint8Array): void {
-    const { reader, writer } = this.#store;
-    if (this.#packed !== undefined || reader.visit === undefined) {
-      for (const key of this.walkKeys(start, end, walkedRows)) {
-        take(key, 0, key.length);
-      }
-      return;
-    }
+  /** As `visitKeys` at once, but it counts as the work that a union takes in release 0.2. */
+  visitForUnion(take: TakePart, part: Partial<ElementRange> = {}): void {
+    const { length } = this.#prefix;
     let count = 0;
-    const show: RowVisitor = (key, keyStart, keyEnd) => {
+    this.#store.work.read(this.#packed === undefined ? 0 : 1, 0);
+    this.#visit(part, false, (key, start, end) => {
       count++;
-      take(key, keyStart, keyEnd);
-    };
-    this.visitOf(show, false, Number.MAX_SAFE_INTEGER, start, end).run();
-    // As many reads as those of `walkKeys`, which release 0.2 uses, where they are bounded.
-    writer.expendReads?.(Math.floor(count / walkedRows));
+      this.countRead(end - start, 1);
+      take(key, start + length, end);
+    }).run();
+    this.#store.writer.expendReads?.(Math.floor(count / walkedRows));
   }
 
   #firstWalked(): number {

@@ -9,6 +9,7 @@
 
 import {
   concatBytes,
+  copyOfPart,
   emptyBytes,
   newBytes,
   partOf,
@@ -30,6 +31,7 @@ const deadlineTag = 0x64;
 const fieldTag = 0x66;
 const fieldStart = Uint8Array.of(fieldTag);
 const fieldEnd = Uint8Array.of(fieldTag + 1);
+const allFields = { start: fieldStart, end: fieldEnd };
 /** A hash with at most so many fields lists them in insertion order. */
 const orderedMax = 512;
 /** The sample by which the size of values is estimated. */
@@ -45,7 +47,7 @@ export interface HashField {
 }
 
 /** Where a field and its value lie. */
-export interface PlacedField {
+interface PlacedField {
   readonly order: number;
   readonly fieldBytes: Uint8Array;
   readonly fieldStart: number;
@@ -168,31 +170,48 @@ export class HashFields {
     return rows.length <= orderedMax ? inOrder(fields) : fields;
   }
 
-  /**
-   * The offsets of what `all` returns, for a hash that is not `isVisitable`: views would cost more
-   * than all the rest. Undefined in a write.
-   */
-  placed(): PlacedField[] | undefined {
-    if (!this.#collection.areRowsVisitable) {
-      return undefined;
+  /** Visits what `all` returns, in its order. `finish` must be called behind the visit. */
+  listOf(takeField?: TakePart, takeValue?: TakePart): { visit: Visit; finish: () => void } {
+    const collection = this.#collection;
+    if (takeValue === undefined && collection.isReadOnly && this.#storedCount() > orderedMax) {
+      return { visit: this.visitOf(takeField), finish: () => undefined };
     }
-    const fields: PlacedField[] = [];
-    const show: RowVisitor = (key, keyStart, keyEnd, record, recordStart, recordEnd) => {
-      const valueAt = key[keyStart] === fieldTag ? this.#valueAt(record, recordStart) : undefined;
-      if (valueAt !== undefined) {
-        fields.push({
-          order: Math.floor(readVarint(record, recordStart) / 2),
-          fieldBytes: key,
-          fieldStart: keyStart + nameAt,
-          fieldEnd: keyEnd,
-          valueBytes: record,
-          valueStart: valueAt,
-          valueEnd: recordEnd,
-        });
+    /** Held back while they may have to be ordered. */
+    let held: PlacedField[] | undefined = [];
+    let rowCount = 0;
+    const show = (field: PlacedField): void => {
+      takeField?.(field.fieldBytes, field.fieldStart, field.fieldEnd);
+      takeValue?.(field.valueBytes, field.valueStart, field.valueEnd);
+    };
+    const place: RowVisitor = (key, keyStart, keyEnd, record, recordStart, recordEnd) => {
+      if (++rowCount > orderedMax) {
+        held?.forEach(show);
+        held = undefined;
+      }
+      const valueAt = this.#valueAt(record, recordStart);
+      if (valueAt === undefined) {
+        return;
+      }
+      collection.countRead(keyEnd - keyStart - nameAt);
+      const field = {
+        order: Math.floor(readVarint(record, recordStart) / 2),
+        fieldBytes: key,
+        fieldStart: keyStart + nameAt,
+        fieldEnd: keyEnd,
+        valueBytes: record,
+        valueStart: valueAt,
+        valueEnd: recordEnd,
+      };
+      if (held === undefined) {
+        show(field);
+      } else {
+        held.push(collection.id === 0 ? field : detached(field));
       }
     };
-    this.#collection.visitRows(show, fieldStart, fieldEnd);
-    return inOrder(fields);
+    return {
+      visit: collection.visitRows(place, allFields),
+      finish: () => inOrder(held ?? []).forEach(show),
+    };
   }
 
   /** In the record at `start`; undefined if its field has expired. */
@@ -203,11 +222,6 @@ export class HashFields {
       return at;
     }
     return readU64(record, at) > this.#expiredMs ? at + 8 : undefined;
-  }
-
-  /** Whether `visitOf` can be called. */
-  get isVisitable(): boolean {
-    return this.#collection.isVisitable && this.#storedCount() > orderedMax;
   }
 
   /** Whether so many fields are listed in insertion order. */
@@ -222,19 +236,19 @@ export class HashFields {
     return key?.[0] === deadlineTag ? readU64(key, 1) : 0;
   }
 
-  /** A visitor over the same deadlines, fields and values in this order, each of them optional. */
+  /** Visits the deadline, name and value of each field as they are stored. Each is optional. */
   visitOf(
     takeField?: TakePart,
     takeValue?: TakePart,
     takeDeadline?: (deadlineMs: number, order: number) => void,
   ): Visit {
     // Whether a field has expired stands with its value.
-    const wantsValues = takeValue !== undefined || this.#collection.dueMs !== 0;
+    if (takeValue === undefined && this.#collection.dueMs === 0) {
+      const showName: TakePart = (key, start, end) => takeField?.(key, start + nameAt, end);
+      return this.#collection.visitKeys(showName, allFields);
+    }
     const show: RowVisitor = (key, start, keyEnd, record, recordStart, end) => {
-      if (!wantsValues) {
-        takeField?.(key, start + nameAt, keyEnd);
-        return;
-      }
+      this.#collection.countRead(keyEnd - start);
       const valueAt = this.#valueAt(record, recordStart);
       if (valueAt !== undefined) {
         if (takeDeadline !== undefined) {
@@ -245,13 +259,7 @@ export class HashFields {
         takeValue?.(record, valueAt, end);
       }
     };
-    return this.#collection.visitOf(
-      show,
-      wantsValues,
-      Number.MAX_SAFE_INTEGER,
-      fieldStart,
-      fieldEnd,
-    );
+    return this.#collection.visitRows(show, allFields);
   }
 
   /**
@@ -338,6 +346,21 @@ function encode({ order, deadlineMs, value }: Stored): Uint8Array {
   }
   putBytes(record, at + deadlineBytes, value);
   return record;
+}
+
+/** A copy, which stays valid behind the visit. */
+function detached(field: PlacedField): PlacedField {
+  const fieldBytes = copyOfPart(field.fieldBytes, field.fieldStart, field.fieldEnd);
+  const valueBytes = copyOfPart(field.valueBytes, field.valueStart, field.valueEnd);
+  return {
+    order: field.order,
+    fieldBytes,
+    fieldStart: 0,
+    fieldEnd: fieldBytes.length,
+    valueBytes,
+    valueStart: 0,
+    valueEnd: valueBytes.length,
+  };
 }
 
 /** Insertion numbers are consecutive unless fields were deleted, so most are their own index. */

@@ -8,6 +8,7 @@ import type { ValueRow } from "../../records/contract.ts";
 import type { Collection } from "./collection.ts";
 import { elementKeys } from "./scratch-keys.ts";
 import { hashOf } from "../records.ts";
+import type { ByteRun } from "../byte-run.ts";
 
 /** Of the members of sets and of sorted sets. */
 export const memberTag = 0x6d;
@@ -47,9 +48,15 @@ function boundOf(tag: number, number: number): Uint8Array {
   return bound;
 }
 
-/** Where one of so many equal slices of the order begins. */
-export function sliceBound(tag: number, slice: number, sliceCount: number): Uint8Array {
-  return boundOf(tag, Math.floor((slice / sliceCount) * numberEnd));
+/** The indexes of the names, about in the order of their keys. */
+export function hashOrderOf(names: ByteRun): Float64Array {
+  // A double holds the upper bits of a hash and an index, and doubles are sorted by native code.
+  const indexEnd = 2 ** 25;
+  const order = new Float64Array(names.count);
+  names.forEach((name, index) => {
+    order[index] = ((hashOf(name) % numberEnd) >>> 4) * indexEnd + index;
+  });
+  return order.sort().map((entry) => entry - Math.floor(entry / indexEnd) * indexEnd);
 }
 
 export interface ScannedNames {

@@ -1,11 +1,18 @@
 // The elements of a list. Each is stored in the collection under its position (positions.ts).
 
-import { emptyBytes, equalBytes, successor } from "../../../base/index.ts";
+import { emptyBytes, equalBytes, release03Level, successor } from "../../../base/index.ts";
+import { ByteRun } from "../byte-run.ts";
 import type { RowVisitor, ValueRow } from "../../records/contract.ts";
 import type { Collection, ElementSearch, Matches } from "./collection.ts";
 import type { TakePart } from "../data-store.ts";
 import { positionAfter, positionBefore, positionBetween } from "./positions.ts";
-import type { Visit } from "./visit.ts";
+import { emptyVisit, type Visit } from "./visit.ts";
+
+/** A trim of fewer elements does not ask for their size. */
+const measuredElementsMin = 16;
+const sampledElements = 4;
+/** A larger value lies apart from its page, and is deleted without being read. */
+const inlineBytesMax = 1024;
 
 export class ListElements {
   readonly #collection: Collection;
@@ -35,16 +42,11 @@ export class ListElements {
     return start === undefined ? [] : this.#collection.rows(limit, start).map(({ value }) => value);
   }
 
-  /** Whether `visitOf` can be called. */
-  get isVisitable(): boolean {
-    return this.#collection.isVisitable;
-  }
-
   /** A visitor that passes the same elements to `take`. */
   visitOf(index: number, limit: number, take: TakePart): Visit {
     const start = this.#collection.keyAt(index);
     const show: RowVisitor = (_key, _keyStart, _keyEnd, value, from, to) => take(value, from, to);
-    return this.#collection.visitOf(show, true, start === undefined ? 0 : limit, start);
+    return start === undefined ? emptyVisit : this.#collection.visitRows(show, { start, limit });
   }
 
   /** `index` is at least 0 and below `size`. */
@@ -90,19 +92,35 @@ export class ListElements {
   keep(from: number, to: number): void {
     const { size } = this;
     const kept = Math.max(0, to - from);
-    const moved = Math.min(kept, size - kept);
-    this.#collection.expect(moved, moved);
-    if (kept <= size - kept) {
+    const isSmall = Math.min(kept, size - kept) < measuredElementsMin;
+    const elementBytes = isSmall ? 0 : this.#usualBytes(size);
+    // What is deleted is in memory until the end, as is what is written again.
+    const deletedBytes = (size - kept) * Math.min(inlineBytesMax, elementBytes);
+    if (kept <= size - kept && 3 * kept * elementBytes <= deletedBytes) {
+      this.#collection.expect(kept, kept);
       const rows = kept === 0 ? [] : this.#collection.rows(kept, this.#collection.keyAt(from));
       this.#collection.clear();
       rows.forEach(({ key, value }) => this.#collection.set(key, value));
       return;
     }
-    const ends = [
-      ...this.#collection.keys(from),
-      ...this.#collection.keys(size - to, emptyBytes, undefined, true),
-    ];
+    this.#collection.expect(size - kept, size - kept);
+    this.#collection.countRead(deletedBytes);
+    const ends = new ByteRun();
+    this.#collection.visitKeys(ends.add, { limit: from }).run();
+    this.#collection.visitKeys(ends.add, { limit: size - to, isReverse: true }).run();
     ends.forEach((position) => this.#collection.delete(position));
+  }
+
+  /** Of an element, by a sample. Release 0.2 takes none. */
+  #usualBytes(size: number): number {
+    if (this.#collection.work.featureLevel < release03Level) {
+      return 0;
+    }
+    let sum = 0;
+    for (let taken = 0; taken < sampledElements; taken++) {
+      sum += this.at(Math.floor((size * (taken + 0.5)) / sampledElements))?.length ?? 0;
+    }
+    return sum / sampledElements;
   }
 
   /** Iterates lazily over all elements, from the left or the right. */

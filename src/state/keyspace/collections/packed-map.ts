@@ -165,12 +165,21 @@ export class PackedMap {
     return new PackedRow(this.#bytes, this.#keyAt, this.#valueAt, this.#next);
   }
 
-  /** Visits all elements in place. */
-  visit(visitor: RowVisitor): void {
+  /** Visits in place the first `limit` elements of [start, end), or the last ones backwards. */
+  visit(
+    visitor: RowVisitor,
+    limit: number,
+    start: Uint8Array,
+    end: Uint8Array | undefined,
+    isReverse: boolean,
+  ): void {
     const bytes = this.#bytes;
+    const starts = this.#elements();
+    const from = this.lowerBound(start);
+    const to = end === undefined ? starts.length : this.lowerBound(end);
     this.#isShared = true;
-    for (let at = 0; at < this.#end; at = this.#next) {
-      this.#look(at);
+    for (let count = 0; count < limit && count < to - from; count++) {
+      this.#look(starts[isReverse ? to - 1 - count : from + count] as number);
       visitor(bytes, this.#keyAt, this.#valueAt, bytes, this.#valueAt, this.#next);
     }
   }

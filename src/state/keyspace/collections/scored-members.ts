@@ -6,10 +6,7 @@
 // So ranks, counts and ranges cost O(log n) and what they return.
 
 import {
-  copyBytes,
-  copyOfPart,
   emptyBytes,
-  newBytes,
   partOf,
   putBytes,
   readU32,
@@ -17,26 +14,25 @@ import {
   successor,
   writeU32,
 } from "../../../base/index.ts";
-import type { RowVisitor } from "../../records/contract.ts";
 import type { Collection } from "./collection.ts";
-import type { CollectionRow } from "./collection-rows.ts";
 import { packedElementsMax } from "./packed-map.ts";
 import { elementKeys } from "./scratch-keys.ts";
 import { newRecord } from "../records.ts";
-import { memberTag, scanByHash, hashedKey, hashedName } from "./hash-order.ts";
-import type { Visit } from "./visit.ts";
+import { memberTag, scanByHash, hashedKey, hashedName, hashOrderOf } from "./hash-order.ts";
+import { emptyVisit, type Visit } from "./visit.ts";
+import { ScoredRun, type TakeMember } from "./scored-run.ts";
+import type { TakePart } from "../data-store.ts";
 
 const scoreTag = 0x73;
 /** Tag and score. */
 const orderedNameAt = 9;
+/** From so many members on it pays to sort their rows before they are written. */
+const sortedMembersMin = 1_000;
 
 export interface ScoredMember {
   readonly member: Uint8Array;
   readonly score: number;
 }
-
-/** As `TakePart`, with the score of the member. */
-export type TakeMember = (bytes: Uint8Array, start: number, end: number, score: number) => void;
 
 /** A part of the order, [start, end). */
 export interface ScoreRange {
@@ -89,6 +85,17 @@ function orderedKey(score: number, member: Uint8Array): Uint8Array {
   return key;
 }
 
+/** Valid until the next record is made. */
+function scoreValue(score: number): Uint8Array {
+  const value = newRecord(8);
+  writeScore(value, 0, score);
+  return value;
+}
+
+function withScore(take: TakeMember): TakePart {
+  return (key, start, end) => take(key, start + orderedNameAt, end, readScore(key, start + 1));
+}
+
 function parseOrdered(key: Uint8Array): ScoredMember {
   return { member: partOf(key, orderedNameAt), score: readScore(key, 1) };
 }
@@ -127,23 +134,6 @@ function nameEdge(score: number, name: Uint8Array, isEnd: boolean): Uint8Array {
   return isEnd ? successor(key) : key;
 }
 
-/**
- * What `add` writes. The rows `byName` stand in the order of `hashPrefix`, which is below 1,024.
- */
-export function rowsOfScoredMember(
-  member: Uint8Array,
-  score: number,
-): { byScore: CollectionRow; byName: CollectionRow; hashPrefix: number } {
-  const key = copyBytes(hashedKey(memberTag, member));
-  const value = newBytes(8);
-  writeScore(value, 0, score);
-  return {
-    byScore: [copyBytes(orderedKey(score, member)), emptyBytes],
-    byName: [key, value],
-    hashPrefix: readU32(key, 1) >>> 22,
-  };
-}
-
 export class ScoredMembers {
   readonly #collection: Collection;
 
@@ -162,16 +152,33 @@ export class ScoredMembers {
 
   /** Only for a member that is not there. `score` is a number. */
   add(member: Uint8Array, score: number): void {
-    const value = newRecord(8);
-    writeScore(value, 0, score);
-    this.#collection.set(hashedKey(memberTag, member), value);
+    this.#collection.set(hashedKey(memberTag, member), scoreValue(score));
     this.#collection.set(orderedKey(score, member), emptyBytes);
   }
 
-  /** Adds members to an empty one. */
-  fill(members: readonly ScoredMember[]): void {
-    this.#collection.expect(0, 2 * members.length);
-    members.forEach(({ member, score }) => this.add(member, score));
+  /** Adds distinct members to an empty one. */
+  fill(members: ScoredRun): void {
+    this.#collection.expect(0, 2 * members.count);
+    this.#forEachRow(members, (key, value) => this.#collection.set(key, value));
+  }
+
+  /** In the order of their keys, rows go to one page after the other, and fill new ones. */
+  #forEachRow(members: ScoredRun, take: (key: Uint8Array, value: Uint8Array) => void): void {
+    const { names, scores, count } = members;
+    const byName = (name: Uint8Array, index: number): void =>
+      take(hashedKey(memberTag, name), scoreValue(scores[index] as number));
+    const byScore = (name: Uint8Array, index: number): void =>
+      take(orderedKey(scores[index] as number, name), emptyBytes);
+    // Members of release 0.2 compare the order of their writes too.
+    if (count < sortedMembersMin || this.#collection.work.featureLevel < release03Level) {
+      names.forEach((name, index) => {
+        byName(name, index);
+        byScore(name, index);
+      });
+      return;
+    }
+    hashOrderOf(names).forEach((index) => byName(names.at(index), index));
+    names.forEach(byScore);
   }
 
   /**
@@ -179,22 +186,22 @@ export class ScoredMembers {
    * changes are refused before any is written.
    */
   merge(
-    members: readonly ScoredMember[],
+    members: ScoredRun,
     scoreAfter: (score: number, before: number | undefined) => number | undefined,
   ): void {
     const changes: [member: Uint8Array, before: number | undefined, after: number | undefined][] =
       [];
-    let reads = members.length;
+    let reads = members.count;
     let writes = 0;
-    for (const { member, score } of members) {
+    members.names.forEach((member, index) => {
       const before = this.scoreOf(member);
-      const after = scoreAfter(score, before);
+      const after = scoreAfter(members.scores[index] as number, before);
       if (after !== before) {
         changes.push([member, before, after]);
         writes += before === undefined || after === undefined ? 2 : 3;
       }
       this.#collection.expect(--reads, writes);
-    }
+    });
     for (const [member, before, after] of changes) {
       if (before === undefined) {
         this.add(member, after as number);
@@ -226,16 +233,16 @@ export class ScoredMembers {
     const { size } = this;
     const moved = Math.min(count, size - count);
     this.#collection.expect(moved, 2 * moved);
+    const members = new ScoredRun();
     if (count <= size - count) {
-      this.list(allScores, from, count, false).forEach((member) => this.delete(member));
+      this.visitOf(allScores, from, count, false, members.add).run();
+      this.#forEachRow(members, (key) => this.#collection.delete(key));
       return;
     }
-    const kept = [
-      ...this.list(allScores, 0, from, false),
-      ...this.list(allScores, from + count, size, false),
-    ];
+    this.visitOf(allScores, 0, from, false, members.add).run();
+    this.visitOf(allScores, from + count, size, false, members.add).run();
     this.#collection.clear();
-    kept.forEach(({ member, score }) => this.add(member, score));
+    this.fill(members);
   }
 
   /** Announces the work of popping so many members. Popping all only deletes the key. */
@@ -302,23 +309,11 @@ export class ScoredMembers {
 
   /** Up to `limit` members of a range behind `offset` others, from its end backwards if reverse. */
   list(range: ScoreRange, offset: number, limit: number, isReverse: boolean): ScoredMember[] {
-    if (this.isVisitable) {
-      const members: ScoredMember[] = [];
-      this.visitOf(range, offset, limit, isReverse, (bytes, start, end, score) => {
-        members.push({ member: copyOfPart(bytes, start, end), score });
-      }).run();
-      return members;
-    }
     const part = offset === 0 ? range : this.#skip(range, offset, isReverse);
     if (part === undefined) {
       return [];
     }
     return this.#collection.keys(limit, part.start, part.end, isReverse).map(parseOrdered);
-  }
-
-  /** Whether `visitOf` can be called. */
-  get isVisitable(): boolean {
-    return this.#collection.isVisitable;
   }
 
   /** A visitor that passes the same members and their scores to `take`. */
@@ -330,10 +325,14 @@ export class ScoredMembers {
     take: TakeMember,
   ): Visit {
     const part = offset === 0 ? range : this.#skip(range, offset, isReverse);
-    const show: RowVisitor = (key, start, end) =>
-      take(key, start + orderedNameAt, end, readScore(key, start + 1));
-    const count = part === undefined ? 0 : limit;
-    return this.#collection.visitOf(show, false, count, part?.start, part?.end, isReverse);
+    return part === undefined
+      ? emptyVisit
+      : this.#collection.visitKeys(withScore(take), {
+          start: part.start,
+          end: part.end,
+          limit,
+          isReverse,
+        });
   }
 
   #skip({ start, end }: ScoreRange, offset: number, isReverse: boolean): ScoreRange | undefined {
@@ -345,13 +344,9 @@ export class ScoredMembers {
     return isReverse ? { start, end: key } : { start: key, end };
   }
 
-  /** Visits all members in order. Nothing may be written meanwhile. */
+  /** As `Collection.visitForUnion`. */
   visitAll(take: TakeMember): void {
-    this.#collection.visitKeys(
-      (key, start, end) => take(key, start + orderedNameAt, end, readScore(key, start + 1)),
-      allScores.start,
-      allScores.end,
-    );
+    this.#collection.visitForUnion(withScore(take), allScores);
   }
 
   /** Iterates lazily over the members of a range, in order. */

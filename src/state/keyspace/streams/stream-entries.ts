@@ -24,7 +24,7 @@ import {
   streamIdMax,
   writeStreamId,
 } from "./stream-ids.ts";
-import type { Visit } from "../collections/visit.ts";
+import { emptyVisit, type Visit } from "../collections/visit.ts";
 
 const entryTag = 0x65;
 const stateKey = Uint8Array.of(0x73);
@@ -245,24 +245,24 @@ export class StreamEntries implements CollectionState {
           .map(({ key, value }) => ({ id: readStreamId(key, 1), fields: this.#keptFields(value) }));
   }
 
-  /** A visitor that passes the same entries to `take`. Undefined where they must be listed. */
+  /** A visitor that passes the same entries to `take`. */
   visitOf(
     first: StreamId,
     last: StreamId,
     limit: number,
     isReverse: boolean,
     take: (entry: StreamEntry) => void,
-  ): Visit | undefined {
-    if (!this.#collection.isVisitable || first > last || last <= this.#state.trimmedId) {
-      return undefined;
+  ): Visit {
+    if (first > last || last <= this.#state.trimmedId) {
+      return emptyVisit;
     }
-    const show: RowVisitor = (key, keyStart, _keyEnd, value, start, end) =>
-      take({
-        id: readStreamId(key, keyStart + 1),
-        fields: decodeFields(copyOfPart(value, start, end)),
-      });
+    const show: RowVisitor = (key, keyStart, keyEnd, value, start, end) => {
+      const fields = decodeFields(copyOfPart(value, start, end));
+      this.#collection.countRead(keyEnd - keyStart, fields.length);
+      take({ id: readStreamId(key, keyStart + 1), fields });
+    };
     const [start, end] = [this.#startKey(first), endKey(last)];
-    return this.#collection.visitOf(show, true, limit, start, end, isReverse);
+    return this.#collection.visitRows(show, { start, end, limit, isReverse });
   }
 }
 

@@ -157,7 +157,7 @@ describe("the work of commands", () => {
   const small = (words: string): string => `for i = 1, 120 do redis.call(${words}) end`;
   const fat = (words: string): string =>
     `local v = ('x'):rep(5e5) for i = 1, 20 do redis.call(${words}) end`;
-  const often = (words: string): string => `for i = 1, 1e5 do redis.pcall(${words}) end`;
+  const often = (words: string): string => `for i = 1, 1e6 do redis.pcall(${words}) end`;
   const many = (word: string): string => `local t = {} for i = 1, 5000 do t[i] = ${word} end `;
   const huge = "local v = ('x'):rep(1e7) ";
 
@@ -175,7 +175,7 @@ describe("the work of commands", () => {
     ["small collections", small("'rpush', 'l', i"), often("'sort', 'l', 'limit', 0, 1")],
     ["random elements", small("'sadd', 's', i"), often("'srandmember', 's', -1e6")],
     ["arguments", "", many("'k'") + often("'exists', unpack(t)")],
-    ["patterns", "", "redis.call('keys', ('*a'):rep(5e5))"],
+    ["patterns", "", `local p = ('*a'):rep(5e5) ${often("'keys', p")}`],
     ["registers", "", `${many("'h'")}${often("'pfcount', unpack(t)")}`],
     ["subsequences", "redis.call('set', 'a', ('ab'):rep(5e3))", often("'lcs', 'a', 'a', 'len'")],
   ])("is bounded in a script, which is taken back: %s", (_, before, script) => {
@@ -238,7 +238,7 @@ describe("the work of commands", () => {
   });
 
   it("ends a transaction for which its scripts have left no time", () => {
-    const line = evalOf("for i = 1, 75000 do redis.call('ping') end return 1");
+    const line = evalOf("for i = 1, 750000 do redis.call('ping') end return 1");
     const commands = [line, line, line, commandOf("DBSIZE")];
     expect(apply(new CommandWorld(), { commands }).replies).toEqual(commands.map(() => exhausted));
   });

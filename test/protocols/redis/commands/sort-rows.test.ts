@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { finish, fromUtf8, SeededRng, utf8 } from "../../../../src/base/index.ts";
+import { fromUtf8, SeededRng, utf8 } from "../../../../src/base/index.ts";
 import { parseOptions } from "../../../../src/protocols/redis/commands/sort/options.ts";
 import { SortRows } from "../../../../src/protocols/redis/commands/sort/rows.ts";
 import { chosenSeed } from "../../../support/seed.ts";
@@ -19,7 +19,7 @@ it.each(["ASC", "DESC", "ALPHA", "BY w* DESC", "BY w* ALPHA", "BY w* ALPHA DESC"
     const sort = (limit: string) => {
       const rows = new SortRows(parseOptions(`${options}${limit}`.split(" ").map(utf8), true));
       pairs.forEach(([element, weight]) => rows.add(element, weight));
-      const sorted = Array.from(finish(rows.order()), (row) => fromUtf8(rows.elements.at(row)));
+      const sorted = rows.order().map((row) => fromUtf8(rows.elements.at(row)));
       return { sorted, keptCount: rows.elements.count };
     };
     const first = sort(" LIMIT 2 30");

@@ -2,12 +2,11 @@
 // that is too much work must not depend on those beside it, nor the other way round.
 
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { release02Level } from "../../../../src/base/index.ts";
+import { newestFeatureLevel, release02Level } from "../../../../src/base/index.ts";
 import {
   GuardedTransaction,
-  readRecordsMax,
+  recordsMaxAt,
 } from "../../../../src/state/apply/guarded-transaction.ts";
-import { Reader } from "../../../../src/state/mvcc/reader.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { postponed } from "../../../../src/protocols/redis/commands/execution/run-commands.ts";
 import {
@@ -19,6 +18,9 @@ import { apply } from "../support/apply-entry.ts";
 import { CommandWorld } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
+import { DataReadService } from "../../../../src/node/reads/data-read-service.ts";
+
+const readRecordsMax = recordsMaxAt(newestFeatureLevel);
 
 const filling = `RPUSH l ${Array.from({ length: 10_000 }, (_, at) => at).join(" ")}`;
 const trimming = "LTRIM l 5000 -1";
@@ -26,7 +28,7 @@ const refusal = expect.stringContaining(tooLarge.message);
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  // A lower limit, which one step of a removal still keeps.
+  // A lower limit.
   const { prototype } = GuardedTransaction;
   const usual = Reflect.get(prototype, "expect");
   vi.spyOn(prototype, "expect").mockImplementation(function (
@@ -65,28 +67,18 @@ async function sendTogether(
   return Promise.all(replies);
 }
 
-it.each([0, 1, 2])(
-  "removes in chunks at its position in a pipeline, through member %i",
-  async (at) => {
-    const lines = ["INCR n", "LPOP l", trimming, "PING", "LPOP l", "INCR n", "LLEN l"];
-    expect(await sendTogether(at, lines)).toEqual([1, "0", "OK", "PONG", "5001", 2, 4_998]);
-  },
-);
-
-it("removes in chunks what has one score", async () => {
-  const scored = Array.from({ length: 10_000 }, (_, at) => `${at % 2} m${at}`).join(" ");
-  const lines = ["ZREMRANGEBYSCORE z -inf 0", "ZCOUNT z 1 1", "ZREMSOMEBYSCORE z 1 1 1", "ZCARD z"];
-  const unknown = expect.stringContaining("unknown command");
-  expect(await sendTogether(0, lines, [`ZADD z ${scored}`])).toEqual([
-    5_000,
-    5_000,
-    unknown,
-    5_000,
-  ]);
+it.each([0, 1, 2])("refuses it at its position in a pipeline, through member %i", async (at) => {
+  const lines = ["INCR n", "LPOP l", trimming, "PING", "LPOP l", "INCR n", "LLEN l"];
+  expect(await sendTogether(at, lines)).toEqual([1, "0", refusal, "PONG", "1", 2, 9_998]);
 });
 
-it("removes in chunks at the end of a pipeline", async () => {
-  expect(await sendTogether(0, ["INCR n", trimming])).toEqual([1, "OK"]);
+it("refuses it at the end of a pipeline", async () => {
+  expect(await sendTogether(0, ["INCR n", trimming])).toEqual([1, refusal]);
+});
+
+it("takes from no client what only members of release 0.2 propose", async () => {
+  const lines = ["ZREMSOMEBYSCORE z 1 1 1", "DRAFTDROP a", "EVAL redis.call('draftdrop','a') 0"];
+  expect(await sendTogether(0, lines)).toEqual(lines.map(() => expect.stringMatching(/nknown/)));
 });
 
 it.each([[[trimming]], [[trimming, "INCR n"]]])("aborts a transaction with %j", async (rest) => {
@@ -98,13 +90,13 @@ it.each([[[trimming]], [[trimming, "INCR n"]]])("aborts a transaction with %j", 
 const lengthening = [filling, filling];
 
 it.each([0, 1, 2])("leaves a long read among writes to member %i alone", async (at) => {
-  using listed = vi.spyOn(Reader.prototype, "rows");
+  using inSteps = vi.spyOn(DataReadService.prototype, "readInChunks");
   const read = "LRANGE l 0 -1";
   const lines = ["LSET l 0 a", read, "LSET l 0 b", "MULTI", read, "EXEC", "LSET l 0 c"];
   const replies = await sendTogether(at, lines, lengthening);
   const [first, [second]] = [replies[1], replies[5]] as [Value[], [Value[]]];
   expect([first[0], first.length, second[0], second.length]).toEqual(["a", 30_000, "b", 30_000]);
-  expect(listed.mock.calls.filter(([, , limit]) => limit === 30_000)).toEqual([]);
+  expect(inSteps).toHaveBeenCalledTimes(2);
 });
 
 it("executes a long read within the transaction that it is part of", async () => {

@@ -12,6 +12,7 @@ import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
 import { Resp3Client, type Value } from "../support/resp3-client.ts";
+import { limitRecords } from "../support/lowered-records.ts";
 
 type Line = string | readonly string[];
 
@@ -32,7 +33,7 @@ describe("a script", () => {
   const nested = "local t = {} for i = 1, 1500 do t = {t} end";
   const limits = {
     steps: "while true do end",
-    memory: "local t = {} for i = 1, 100 do t[i] = string.rep('x', 1e6) .. i end",
+    memory: "local t = {} for i = 1, 300 do t[i] = string.rep('x', 1e6) .. i end",
     "too many elements": "redis.pcall('SETRANGE', 'b', 1e8, 'x') redis.pcall('GET', 'b')",
     "string too large": "string.rep('x', 1e8)",
     "too complex": "string.find(string.rep('a', 300), string.rep('a?', 300))",
@@ -82,26 +83,23 @@ describe("a script", () => {
 describe("an entry of the log", () => {
   it("keeps the source of a union that is too large, and of a script that moves too many", () => {
     const world = new CommandWorld();
-    for (let first = 0; first < 160_000; first += 10_000) {
-      const scored = Array.from({ length: 20_000 }, (_, at) => first + (at >> 1));
-      world.run("ZADD", "today", ...scored);
-    }
+    world.run("ZADD", "today", ...Array.from({ length: 8_000 }, (_, at) => at >> 1));
+    using _ = limitRecords(15_000);
     const union = run(world, ["ZUNIONSTORE total 2 total today", "DEL today"]);
     const moving =
-      "for _, job in ipairs(redis.call('ZRANGE', 'today', 0, 69999)) do " +
-      "redis.call('LPUSH', 'queue', job) redis.call('SET', 'last', job) end " +
-      "redis.call('UNLINK', 'today')";
+      "for _, job in ipairs(redis.call('ZRANGE', 'today', 0, -1)) do " +
+      "redis.call('LPUSH', 'queue', job) end redis.call('UNLINK', 'today')";
     const script = run(world, [evalOf(moving)]);
     expect([abortOf(union.replies)?.message, plain(script.replies)]).toEqual([
       aborted,
-      [expect.stringContaining("too many steps")],
+      [expect.stringContaining("too many elements")],
     ]);
-    expect([world.run("KEYS *"), world.run("ZCARD today")]).toEqual([["today"], 160_000]);
-  }, 120_000);
+    expect([world.run("KEYS *"), world.run("ZCARD today")]).toEqual([["today"], 4_000]);
+  });
 
   it("is taken back when its first commands have used up its time", () => {
     const world = new CommandWorld();
-    const slow = evalOf("redis.call('INCR', 'n') for i = 1, 3e7 do end");
+    const slow = evalOf("redis.call('INCR', 'n') for i = 1, 7e5 do redis.call('PING') end");
     const { replies } = run(world, [slow, slow, "SET b 1"]);
     expect(abortOf(replies)?.message).toContain("too much work for one transaction");
     expect(world.run("DBSIZE")).toBe(0);

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
 import { RecordStore } from "../../../../src/state/records/index.ts";
-import { KeySpace, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
+import { KeySpace, noWorkLimits, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
@@ -72,12 +72,12 @@ it("lists no more of a collection than a command may read", () => {
   world.run("SADD", "s", ...Array.from({ length: 500 }, (_, at) => String(at).padEnd(1_000)));
   world.store.transact((transaction) => {
     const [keys, rows] = [vi.spyOn(transaction, "keys"), vi.spyOn(transaction, "rows")];
-    const guard = new GuardedTransaction(transaction);
+    const guard = new GuardedTransaction(transaction, 600_000);
     const keySpace = new KeySpace(guard, guard);
     const collection = keySpace.database(0).collection(utf8("s"), "set");
     collection.rows(500);
     expect(rows.mock.lastCall?.[4]?.bytesLeft).toBeLessThan(500_000_000);
-    keySpace.work.allow(1_000);
+    keySpace.work.allow({ ...noWorkLimits, steps: 1_000 });
     expect(() => collection.keys(500)).toThrow(TooMuchWork);
     expect(keys.mock.results.at(-1)?.value.length).toBeLessThan(10);
   });

@@ -34,6 +34,7 @@ it("dry-runs what a command stores from large collections", () => {
       keyAt: (...query) => inner.keyAt(...query),
       rows: (...query) => inner.rows(...query),
       keys: (...query) => inner.keys(...query),
+      visit: (...query) => inner.visit(...query),
       put: () => ++writes > 0,
       delete: () => false,
     };

@@ -2,7 +2,6 @@
 // must find that out before it begins, and one that fits must not be taken for such.
 
 import { beforeAll, expect, it, vi } from "vitest";
-import { readRecordsMax } from "../../../../src/state/apply/guarded-transaction.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { Work } from "../../../../src/state/keyspace/index.ts";
 import { Replica } from "../replicas/replica.ts";
@@ -33,7 +32,7 @@ beforeAll(() => {
 });
 
 /** Leaves the replica as it was. */
-function attempt(line: string, records = readRecordsMax) {
+function attempt(line: string, records?: number) {
   const elements = { read: 0, keep: 0 };
   const counting = (method: keyof typeof elements) =>
     vi.spyOn(Work.prototype, method).mockImplementation((count) => {
@@ -41,7 +40,7 @@ function attempt(line: string, records = readRecordsMax) {
     });
   using _read = counting("read");
   using _kept = counting("keep");
-  const applied = replica.apply(line.split(" "), { records });
+  const applied = replica.apply(line.split(" "), records === undefined ? {} : { records });
   replica.disk.reopen();
   return { readCount: elements.read, writtenCount: elements.keep, ...applied };
 }

@@ -2,16 +2,18 @@
 // exactly when earlier versions refused them, since every member must come to the same.
 
 import { expect, it } from "vitest";
-import { utf8 } from "../../../../src/base/index.ts";
+import { release02Level, utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import {
   GuardedTransaction,
-  readRecordsMax,
+  recordsMaxAt,
 } from "../../../../src/state/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import { KeySpace, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld } from "../support/command-world.ts";
+
+const readRecordsMax = recordsMaxAt(release02Level);
 
 /** Thrown to take a transaction back. */
 class Enough extends Error {}
@@ -54,7 +56,7 @@ class Counting {
       put: (key, value) => count(inner.put(key, value)),
       delete: (key, isWatchable) => count(inner.delete(key, isWatchable)),
       visit: (start, end, limit, isReverse, wantsValues, visitor) =>
-        inner.visit?.(start, end, limit, isReverse, wantsValues, (...row) => {
+        inner.visit(start, end, limit, isReverse, wantsValues, (...row) => {
           count(visitor(...row));
         }),
     };
@@ -73,6 +75,8 @@ function earlier(guard: GuardedTransaction): DataTransaction {
     rows: (start, end, limit, isReverse) => guard.rows(start, end, limit, isReverse),
     keys: (...query) => guard.keys(...query),
     search: (query) => guard.search(query),
+    visit: (...query) => guard.visit(...query),
+    expendReads: (reads) => guard.expendReads(reads),
     put: (key, value) => guard.put(key, value),
     delete: (key, isWatchable) => guard.delete(key, isWatchable),
   };
@@ -83,7 +87,7 @@ function tryWith(world: CommandWorld, line: string, left: number, isEarlier: boo
   let result = { isDone: false, records: 0 };
   const run = (inner: DataTransaction): never => {
     const counting = new Counting(inner);
-    const guard = new GuardedTransaction(counting.transaction);
+    const guard = new GuardedTransaction(counting.transaction, readRecordsMax);
     guard.keys(spending, spending, readRecordsMax - left - 1, false);
     const transaction = isEarlier ? earlier(guard) : guard;
     let isDone = true;

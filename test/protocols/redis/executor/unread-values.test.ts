@@ -2,16 +2,18 @@
 // and every member must refuse the same commands as too much work.
 
 import { expect, it, vi } from "vitest";
-import { utf8 } from "../../../../src/base/index.ts";
+import { newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
 import {
   GuardedTransaction,
-  readRecordsMax,
+  recordsMaxAt,
 } from "../../../../src/state/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import { KeySpace, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld } from "../support/command-world.ts";
+
+const readRecordsMax = recordsMaxAt(newestFeatureLevel);
 
 /** Of the record of a key (keyspace/records.ts). */
 const headPrefix = 1;
@@ -40,18 +42,22 @@ function workOf(world: CommandWorld, line: string, isEarlier: boolean): Work {
       const found = inner.presence(key);
       return isEarlier && typeof found === "number" ? value(key) : found;
     };
-    const guard = new GuardedTransaction({
-      ...{ value, presence },
-      isUnchangedSince: (...query) => inner.isUnchangedSince(...query),
-      revisionOf: (key) => inner.revisionOf(key),
-      count: (...range) => inner.count(...range),
-      search: (query) => inner.search(query),
-      keyAt: (...query) => inner.keyAt(...query),
-      rows: (...query) => inner.rows(...query),
-      keys: (...query) => inner.keys(...query),
-      put: (...write) => inner.put(...write),
-      delete: (...query) => inner.delete(...query),
-    });
+    const guard = new GuardedTransaction(
+      {
+        ...{ value, presence },
+        isUnchangedSince: (...query) => inner.isUnchangedSince(...query),
+        revisionOf: (key) => inner.revisionOf(key),
+        count: (...range) => inner.count(...range),
+        search: (query) => inner.search(query),
+        keyAt: (...query) => inner.keyAt(...query),
+        rows: (...query) => inner.rows(...query),
+        keys: (...query) => inner.keys(...query),
+        visit: (...query) => inner.visit(...query),
+        put: (...write) => inner.put(...write),
+        delete: (...query) => inner.delete(...query),
+      },
+      readRecordsMax,
+    );
     const keySpace = new KeySpace(guard, guard);
     const execution = new Execution(keySpace, world.nowMs, 1, scriptRuntime);
     expect(execution.run(0, name.toLowerCase(), args.map(utf8))).not.toBeInstanceOf(Error);

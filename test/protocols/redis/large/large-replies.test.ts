@@ -1,5 +1,4 @@
-// Replies of very many elements are written while the collection is read. They are what they are
-// when it is small.
+// Replies for clients are encoded while the collection is read. They are what a script gets.
 
 import { expect, it } from "vitest";
 import { fromUtf8 } from "../../../../src/base/index.ts";
@@ -9,8 +8,9 @@ import { BulkStrings } from "../../../../src/protocols/redis/resp/bulk-strings.t
 import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { ReplyWriter } from "../../../../src/protocols/redis/resp/reply-writer.ts";
 import { KeySpace } from "../../../../src/state/keyspace/index.ts";
-import { CommandWorld, plain, type Plain } from "../support/command-world.ts";
+import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
+import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
 
 const count = 2_000;
 const names = Array.from({ length: count }, (_, at) => `${at}${"x".repeat(at % 70)}`);
@@ -29,6 +29,7 @@ function worldOf(): CommandWorld {
   world.run("SADD", "others", ...others);
   world.run("SADD", "few", "few", ...names.slice(1_500, 1_600));
   world.run("ZADD", "zset", ...names.flatMap((name, at) => [at / 4 - 100, name]));
+  names.slice(0, 20).forEach((name, at) => world.run("XADD", "stream", at + 1, name, at));
   world.pass(2_000);
   return world;
 }
@@ -51,6 +52,9 @@ const lines = [
   "ZRANGEBYSCORE zset -50 (200 LIMIT 3 700",
   "ZREVRANGEBYSCORE zset 200 -50 WITHSCORES LIMIT 3 700",
   "ZRANGEBYSCORE zset 5 6",
+  "ZUNION 2 zset set WITHSCORES",
+  "XRANGE stream - +",
+  "KEYS *",
 ];
 
 function encoded(reply: Reply, version: 2 | 3): string {
@@ -63,15 +67,12 @@ function encoded(reply: Reply, version: 2 | 3): string {
 it.each(lines)("%s", (line) => {
   const world = worldOf();
   const reply = world.reply(line);
-  // A transaction has no such way.
-  const reader = Object.defineProperty(world.store.pin(), "visit", { value: undefined });
-  const execution = new Execution(new KeySpace(reader), world.nowMs, 1, scriptRuntime);
+  const execution = new Execution(new KeySpace(world.store), world.nowMs, 1, scriptRuntime);
   const { name, args } = commandOf(line);
-  const listed = execution.run(0, name, args);
+  const listed = execution.runInScript(0, execution.commandOf(name) as Command, args);
   expect(listed).not.toBeInstanceOf(BulkStrings);
-  expect(reply instanceof BulkStrings).toBe(!/5 6|1990/.test(line));
-  const texts = [reply, listed].map((each) => (plain(each) as Plain[]).map(String));
-  expect(texts[0]).toEqual(texts[1]);
+  expect(reply).toBeInstanceOf(BulkStrings);
+  expect(plain(reply)).toEqual(plain(listed));
   for (const version of [2, 3] as const) {
     expect(encoded(reply, version) === encoded(listed, version)).toBe(true);
   }

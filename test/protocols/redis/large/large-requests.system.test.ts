@@ -33,9 +33,9 @@ async function startMember(): Promise<{ readonly url: string; readonly client: R
 
 const tooLarge = "-ERR request is too large: see --max-request-bytes of the server";
 
-test("a value may have 10 MiB, where one of etcd's clients may have 1.5", async () => {
+test("a value may have 60 MiB, where one of etcd's clients may have 1.5", async () => {
   const { url, client } = await startMember();
-  const value = "v".repeat(10 * mebibyte);
+  const value = "v".repeat(60 * mebibyte);
   expect(await client.send(request("SET", "k", value)).line()).toBe("+OK");
   expect(await client.send(request("APPEND", "k", value + "v".repeat(65_536))).line()).toBe(
     tooLarge,
@@ -49,15 +49,17 @@ test("a value may have 10 MiB, where one of etcd's clients may have 1.5", async 
 test("a long transaction is done as a whole, or refused as a whole", async () => {
   const { client } = await startMember();
   const execute = async (count: number): Promise<string> => {
-    const sets = Array.from({ length: count }, (_, at) => request("SET", `${at}`, "v".repeat(60)));
+    const sets = Array.from({ length: count }, (_, at) =>
+      request("SET", `${at}`, "v".repeat(10_000)),
+    );
     client.send(request("MULTI") + sets.join("") + request("EXEC"));
     await client.reads(`+OK\r\n${"+QUEUED\r\n".repeat(count)}`);
     return client.line();
   };
-  expect(await execute(34_000)).toBe(tooLarge);
+  expect(await execute(6_400)).toBe(tooLarge);
   expect(await client.send(request("DBSIZE")).line()).toBe(":0");
-  expect(await execute(33_000)).toBe("*33000");
-  const done = "+OK\r\n".repeat(33_000);
+  expect(await execute(6_200)).toBe("*6200");
+  const done = "+OK\r\n".repeat(6_200);
   expect((await client.reads(done)) === done).toBe(true);
 }, 60_000);
 

@@ -6,13 +6,13 @@ import { portOf } from "../../../admission/secured-cluster.ts";
 import { Resp3Client } from "../support/resp3-client.ts";
 
 it("takes a value of proto-max-bulk-len, and none much longer", async () => {
-  const bytes = 10 * 1024 * 1024;
+  const bytes = 60 * 1024 * 1024;
   await using member = await startTestNode();
   const client = await Resp3Client.connect(portOf(member));
   expect(await client.send("CONFIG SET proto-max-bulk-len 1gb")).toBe("OK");
   expect(await client.send("CONFIG GET proto-max-bulk-len")).toContain(String(bytes));
   expect(await client.send(["SET", "key", "v".repeat(bytes)])).toBe("OK");
-  expect(await client.send(["SET", "key", "v".repeat(bytes * 1.1)])).toMatch(/too large/);
+  expect(await client.send(["SET", "key", "v".repeat(bytes * 1.05)])).toMatch(/too large/);
   client.close();
 });
 

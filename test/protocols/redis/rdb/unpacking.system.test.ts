@@ -12,6 +12,9 @@ import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { streamId, Work } from "../../../../src/state/keyspace/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld } from "../support/command-world.ts";
+import { limitSteps } from "../support/lowered-work.ts";
+
+limitSteps(50_000_000);
 
 type Word = string | number | Uint8Array;
 

@@ -9,7 +9,7 @@ import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { maintainData } from "../../../../src/state/apply/data-maintenance.ts";
 import { transactInParts, tryOnData } from "../../../../src/state/apply/data-operation.ts";
-import { readRecordsMax } from "../../../../src/state/apply/guarded-transaction.ts";
+import { recordsMaxAt } from "../../../../src/state/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import { RecordingTransaction, tryOut } from "../../../../src/state/apply/recording-transaction.ts";
 import { Work } from "../../../../src/state/keyspace/index.ts";
@@ -55,22 +55,25 @@ export class Replica {
   apply(line: CommandLine, bound: Partial<Cost> = {}): Applied {
     const request = requestOf(line);
     const operation = this.#operation;
-    const recordsMax = bound.records ?? readRecordsMax;
+    const usualMax = recordsMaxAt(this.level);
+    const recordsMax = bound.records ?? usualMax;
     let [steps, records] = [0, 0];
     const allow = Reflect.get(Work.prototype, "allow");
     using _ = vi.spyOn(Work.prototype, "allow").mockImplementation(function (this: Work, usual) {
       steps = this.steps;
-      allow.call(this, Number.isFinite(usual) ? (bound.steps ?? usual) : usual);
+      const isBounded = Number.isFinite(usual.steps);
+      allow.call(this, isBounded ? { ...usual, steps: bound.steps ?? usual.steps } : usual);
     });
     const { value } = this.#loading(() =>
       transactInParts(
         this.disk.store,
+        this.level,
         (transaction, parts) => {
           const [begin, extend] = [parts.begin.bind(parts), parts.extend.bind(parts)];
           const end = parts.end.bind(parts);
           parts.begin = () => {
             const failure = begin();
-            transaction.expendReads?.(readRecordsMax - recordsMax);
+            transaction.expendReads?.(usualMax - recordsMax);
             return failure;
           };
           parts.extend = () => {
@@ -126,7 +129,7 @@ function requestOf([name = "", ...words]: CommandLine): RedisTransaction {
 
 /** The most that the transaction does not refuse. */
 function recordsLeft(transaction: DataTransaction): number {
-  let [low, high] = [0, readRecordsMax];
+  let [low, high] = [0, recordsMaxAt(newestFeatureLevel)];
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
     try {

@@ -59,8 +59,6 @@ const furtherTexts = [
   "POPRESERVE {<list>|<zset>}",
   "POPRETURN <list> <count> {0|1800000000000} {lpush|rpush} <value>",
   "POPRELEASE <list> <count>",
-  "RESTOREPART new {a|b} {0|0|1} {{0|7|5000} <value>}+",
-  "RESTOREDRAFT new {0|20000} {a|b} {0|1} [REPLACE]",
   "XACKSOME <stream> <group> <consumer> <count>",
   "XDELCONSUMERS <stream> <group> <count>",
   "ZREMSOMEBYSCORE <zset> <bound> <bound> <count>",

@@ -12,6 +12,9 @@ import type { DataTransaction } from "../../../../src/state/apply/index.ts";
 import { KeySpace } from "../../../../src/state/keyspace/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld } from "../support/command-world.ts";
+import { limitSteps } from "../support/lowered-work.ts";
+
+limitSteps(50_000_000);
 
 /** The compiler walks a list of all jumps so far for each `or`. */
 const slowCode = (id: number): string => `local a = ${id} local b = ${"a or ".repeat(15_000)} a `;

@@ -6,7 +6,7 @@ import { ErrorReply, type Reply } from "../../../../src/protocols/redis/resp/rep
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import type { DataTransaction, OperationParts } from "../../../../src/state/apply/operation.ts";
 import { RecordingTransaction } from "../../../../src/state/apply/recording-transaction.ts";
-import { scriptDatabase, Work } from "../../../../src/state/keyspace/index.ts";
+import { noWorkLimits, scriptDatabase, Work } from "../../../../src/state/keyspace/index.ts";
 import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 import { CommandWorld, plain, type Plain } from "../support/command-world.ts";
@@ -24,7 +24,7 @@ function run(engine: LuaEngine, script: string, call: () => Reply = () => "OK"):
   const text = utf8(script);
   const work = new Work();
   // As for every command. Only then are the loops within Lua bounded.
-  work.allow(1e9);
+  work.allow({ ...noWorkLimits, steps: 1e9 });
   const host = {
     random: () => 0.25,
     knows: () => true,

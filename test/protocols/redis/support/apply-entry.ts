@@ -19,6 +19,7 @@ export function apply(
   const context = { featureLevel, clockAgeMs: 0 };
   const { value, next } = transactInParts(
     store,
+    featureLevel,
     (transaction, parts) => operation.execute(transaction, request, parts, context),
     (failure) => operation.failed(request, failure, 0),
     { fault: (error) => expect.unreachable(String(error)) },

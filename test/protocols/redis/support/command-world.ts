@@ -24,6 +24,7 @@ import {
 import { Abort, KeySpace, moveClock } from "../../../../src/state/keyspace/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 import { RecordStore } from "../../../../src/state/records/index.ts";
+import { BulkStrings } from "../../../../src/protocols/redis/resp/bulk-strings.ts";
 
 export type Plain = string | number | bigint | null | Plain[];
 
@@ -43,6 +44,10 @@ export function plain(reply: Reply): Plain {
   }
   if (reply === null || reply instanceof NullArray) {
     return null;
+  }
+  if (reply instanceof BulkStrings && reply.shape === "scores") {
+    const texts = reply.items.map(plain) as string[];
+    return texts.map((text, at) => (at % 2 === 0 ? text : Number(text.replace("inf", "Infinity"))));
   }
   if (typeof reply === "object") {
     return ("items" in reply ? reply.items : reply).map(plain);

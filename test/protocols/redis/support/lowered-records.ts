@@ -2,8 +2,11 @@
 
 import {
   GuardedTransaction,
-  readRecordsMax,
+  recordsMaxAt,
 } from "../../../../src/state/apply/guarded-transaction.ts";
+import { newestFeatureLevel } from "../../../../src/base/index.ts";
+
+const readRecordsMax = recordsMaxAt(newestFeatureLevel);
 
 export interface RecordLimit extends Disposable {
   /** The usual limit holds meanwhile. Only for one member: of several, one might lag behind. */

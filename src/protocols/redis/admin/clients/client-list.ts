@@ -59,7 +59,7 @@ export function describeClient(session: Session, parts: Parts): string {
     ["sub", session.channels.size],
     ["psub", session.patterns.size],
     ["ssub", session.shardChannels.size],
-    ["multi", transaction?.commands.length ?? -1],
+    ["multi", transaction?.count ?? -1],
     ["watch", session.watched.size],
     ["qbuf", link.readBytes],
     ["qbuf-free", 0],

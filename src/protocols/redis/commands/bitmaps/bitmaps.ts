@@ -16,6 +16,7 @@ import { keyAt, keysAt } from "../key-specs.ts";
 import { stringBytesMax } from "../limits.ts";
 import { type BitRange, countOnes, findBit } from "./ranges.ts";
 import { type BitOperator, combine, tally } from "./bitwise.ts";
+import { replyOf } from "../long-reads.ts";
 
 const invalidOffset = "ERR bit offset is not an integer or out of range";
 const invalidBit = "ERR bit is not an integer or out of range";
@@ -101,7 +102,7 @@ function bitcount(context: CommandContext, args: Args): Reply {
   if (lengthBytes === undefined || (given.from < 0 && given.from > given.to)) {
     return 0;
   }
-  return countOnes(context, key, bitRangeOf(given, lengthBytes));
+  return replyOf(context, countOnes(context, key, bitRangeOf(given, lengthBytes)));
 }
 
 /** What BITPOS looks for. Throws ErrorReply. */
@@ -132,7 +133,10 @@ function bitpos(context: CommandContext, args: Args): Reply {
     return -1;
   }
   // A string goes on with zeros, unless an end was given.
-  return findBit(context, key, bit, range, bit === 0 && args.length < 4 ? end : -1);
+  return replyOf(
+    context,
+    findBit(context, key, bit, range, bit === 0 && args.length < 4 ? end : -1),
+  );
 }
 
 /** These combine the first source with the union of the others. */

@@ -1,5 +1,5 @@
 // Counts and searches a range of bits for BITCOUNT and BITPOS. A string may have 512 MiB, so long
-// ranges are read in chunks.
+// ranges are read in pages.
 
 import { onesOf } from "../../../../base/index.ts";
 import {
@@ -7,9 +7,9 @@ import {
   stringChunkBytes,
   type StringPart,
 } from "../../../../state/keyspace/index.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { endOfRun, onesIn } from "./bitwise.ts";
-import type { CommandContext } from "../command.ts";
+import type { CommandContext, Reading } from "../command.ts";
+import { pagesOf } from "../long-reads.ts";
 
 /** Bits from `start` up to `end`. */
 export interface BitRange {
@@ -23,63 +23,54 @@ const chunkBits = 1_024 * pieceBits;
 /** Few enough that their pieces may be read at once, however many are written. */
 const searchedBits = 16 * chunkBits;
 
-export function countOnes(context: CommandContext, key: Uint8Array, range: BitRange): Reply {
-  const { deferring } = context;
-  if (deferring === undefined || !isLong(context, key, range)) {
-    return range.start < range.end ? countAtOnce(context, key, range) : 0;
+export function* countOnes(context: CommandContext, key: Uint8Array, range: BitRange): Reading {
+  const pages = pagesIn(context, key, range);
+  let [ones, at] = [0, 0];
+  if (range.start < range.end) {
+    yield pagesOf(
+      () => (pages.length === 1 ? 0 : pieceCountOf(range)),
+      (database) => countIn(database, key, pages[at] as BitRange),
+      (count) => {
+        ones += count;
+        return ++at < pages.length;
+      },
+    );
   }
-  return deferring.defer({
-    elementCount: pieceCountOf(range),
-    *chunks(snapshot) {
-      let ones = 0;
-      for (const chunk of chunksOf(range)) {
-        ones += yield* snapshot.read("own", (pinned) => countAtOnce(pinned, key, chunk));
-      }
-      return ones;
-    },
-  });
+  return ones;
 }
 
 /** The first bit of that value in a range that is not empty, or `otherwise`. */
-export function findBit(
+export function* findBit(
   context: CommandContext,
   key: Uint8Array,
   bit: number,
   range: BitRange,
   otherwise: number,
-): Reply {
-  const { deferring } = context;
-  const [first = range, ...rest] = isLong(context, key, range) ? chunksOf(range) : [];
-  const found = findAtOnce(context, key, bit, first);
-  if (found >= 0 || deferring === undefined || rest.length === 0) {
-    return found >= 0 ? found : otherwise;
+): Reading {
+  const pages = pagesIn(context, key, range);
+  let [found, at] = [-1, 0];
+  const read = (database: Database): number => findIn(database, key, bit, pages[at] as BitRange);
+  const take = (offset: number): boolean => (found = offset) < 0 && ++at < pages.length;
+  // Most end with the first page.
+  if (take(read(context.database))) {
+    yield pagesOf(() => pieceCountOf(range), read, take);
   }
-  return deferring.defer({
-    elementCount: pieceCountOf(range),
-    *chunks(snapshot) {
-      for (const chunk of rest) {
-        const later = yield* snapshot.read("own", (pinned) => findAtOnce(pinned, key, bit, chunk));
-        if (later >= 0) {
-          return later;
-        }
-      }
-      return otherwise;
-    },
-  });
+  return found < 0 ? otherwise : found;
 }
 
 function pieceCountOf({ start, end }: BitRange): number {
   return Math.ceil((end - start) / pieceBits);
 }
 
-/** Whether it may be read in chunks, and is long enough for that to pay. */
-function isLong(
+/** The range alone, unless it may be read in steps, and is long enough for that to pay. */
+function pagesIn(
   { database, deferring }: CommandContext,
   key: Uint8Array,
   range: BitRange,
-): boolean {
+): BitRange[] {
   const piecesMax = deferring?.elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
-  return pieceCountOf(range) > piecesMax && database.storedChunkCount(key) > piecesMax;
+  const isLong = pieceCountOf(range) > piecesMax && database.storedChunkCount(key) > piecesMax;
+  return isLong ? [...chunksOf(range)] : [range];
 }
 
 function* chunksOf(range: BitRange, bits = chunkBits): Iterable<BitRange> {
@@ -105,8 +96,7 @@ function rangeIn({ offset, bytes }: StringPart, { start, end }: BitRange): BitRa
   };
 }
 
-function countAtOnce(context: CommandContext, key: Uint8Array, range: BitRange): number {
-  const { database } = context;
+function countIn(database: Database, key: Uint8Array, range: BitRange): number {
   const offset = Math.floor(range.start / 8);
   const parts = skipsHoles(range)
     ? partsOf(database, key, range)
@@ -127,13 +117,7 @@ const firstSearchedBytes = 512;
 const searchedBytesMax = 32 * 1024;
 
 /** The first bit of that value in the range, or -1. */
-function findAtOnce(
-  context: CommandContext,
-  key: Uint8Array,
-  bit: number,
-  range: BitRange,
-): number {
-  const { database } = context;
+function findIn(database: Database, key: Uint8Array, bit: number, range: BitRange): number {
   if (bit === 1 && skipsHoles(range) && database.storedChunkCount(key) > 0) {
     return findWrittenOne(database, key, range);
   }

@@ -6,6 +6,7 @@ import {
   Abort,
   databasesMax,
   type KeySpace,
+  noWorkLimits,
   TooMuchWork,
   type Work,
   WrongTypeError,
@@ -25,11 +26,10 @@ import type {
   Notify,
   ScriptRuntime,
   ScriptEnvironment,
-  UseKind,
 } from "../command.ts";
 import { commandAt, loggedCommandAt } from "../index.ts";
 import { KeyUses } from "./key-uses.ts";
-import { abortAt, readWorkMax, readTransactionWorkMax, workMax, tooLarge } from "../limits.ts";
+import { abortAt, readLimits, readTransactionLimits, tooLarge, writeLimitsAt } from "../limits.ts";
 import { channelKey, likelyChannels } from "../publishing.ts";
 import { release02ConnectionCommand } from "../release-0-2/script-commands.ts";
 import { CalledCommands } from "../scripts/called-commands.ts";
@@ -98,8 +98,6 @@ export interface DeferredRead {
   /** How many commands were run before its own. */
   readonly at: number;
   readonly databaseIndex: number;
-  /** As in `KeyUses`. */
-  readonly touches: boolean;
 }
 
 export class Execution implements ScriptEnvironment, Deferring {
@@ -252,9 +250,8 @@ export class Execution implements ScriptEnvironment, Deferring {
 
   defer(read: LongRead): Reply {
     const { databaseIndex } = this.#context as CommandContext;
-    const { touches } = this.uses;
     this.deferred ??= [];
-    this.deferred.push({ read, at: this.#commandCount - 1, databaseIndex, touches });
+    this.deferred.push({ read, at: this.#commandCount - 1, databaseIndex });
     return null;
   }
 
@@ -282,7 +279,9 @@ export class Execution implements ScriptEnvironment, Deferring {
 
   /** Whether work is left for further commands. */
   get hasTime(): boolean {
-    return this.#steps() < (this.keySpace.isReadOnly ? readTransactionWorkMax : workMax);
+    const { isReadOnly, work } = this.keySpace;
+    const limits = isReadOnly ? readTransactionLimits : writeLimitsAt(work.featureLevel);
+    return this.#steps() < limits.steps && work.isBelow(limits);
   }
 
   /**
@@ -302,7 +301,8 @@ export class Execution implements ScriptEnvironment, Deferring {
     this.#commandCount++;
     this.#args = args;
     const { isReadOnly, work } = this.keySpace;
-    work.allow(isReadOnly && command.group !== "scripting" ? readWorkMax : workMax);
+    const isPlainRead = isReadOnly && command.group !== "scripting";
+    work.allow(isPlainRead ? readLimits : writeLimitsAt(work.featureLevel));
     try {
       const reply = this.#run(databaseIndex, command, args, false);
       this.#called?.endScript(reply);
@@ -316,25 +316,7 @@ export class Execution implements ScriptEnvironment, Deferring {
       }
       throw error;
     } finally {
-      work.allow(Number.POSITIVE_INFINITY);
-    }
-  }
-
-  /** Executes a chunk of a long read. */
-  read<T>(
-    databaseIndex: number,
-    kind: UseKind,
-    read: (context: CommandContext) => T,
-  ): T | ErrorReply {
-    this.uses.kind = kind;
-    this.work.allow(readWorkMax);
-    try {
-      return read(this.#contextOf(databaseIndex, false));
-    } catch (error) {
-      if (error instanceof TooMuchWork) {
-        return tooLarge;
-      }
-      throw error;
+      work.allow(noWorkLimits);
     }
   }
 

@@ -67,8 +67,8 @@ export function runCommands(
       const failure = parts.begin(isBrief);
       refusal = failure && replyTo(failure);
     } else if (mayEndEarly && (refusal !== undefined || parts.isVeryLong || execution.isVeryLong)) {
-      // A refusal may have taken long, and its member may yet repeat the command in chunks, before
-      // what follows.
+      // A refusal may have taken long, and its member may yet repeat the command, before what
+      // follows.
       refusal = postponed;
     } else {
       parts.leave(at);

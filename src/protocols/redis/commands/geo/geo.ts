@@ -5,7 +5,6 @@ import type { ScoredMember } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import { type Args, optionOf, syntaxError } from "../arguments/arguments.ts";
 import { type Command, type CommandContext, defineCommands } from "../command.ts";
-import { inArgumentChunks } from "../long-reads.ts";
 import { scoredMembers } from "../sorted-sets/access.ts";
 import { addMembers, type AddOptions } from "../sorted-sets/sorted-sets.ts";
 import { distanceOf } from "./distance.ts";
@@ -65,22 +64,20 @@ export const geoCommands: readonly Command[] = defineCommands("geo", [
     name: "geopos",
     arity: -2,
     flags: ["readonly"],
-    execute: inArgumentChunks("geopos", 1, (context, args) =>
+    execute: (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined
           ? nullArray
           : [new DoubleReply(position.longitude), new DoubleReply(position.latitude)],
       ),
-    ),
   },
   {
     name: "geohash",
     arity: -2,
     flags: ["readonly"],
-    execute: inArgumentChunks("geohash", 1, (context, args) =>
+    execute: (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined ? null : utf8(geohashText(position)),
       ),
-    ),
   },
 ]);

@@ -1,15 +1,8 @@
 // Hash commands: HSET, HGET, HGETALL, HSCAN and the others without field expiry.
 
 import { utf8 } from "../../../../base/index.ts";
-import type {
-  HashField,
-  HashFields,
-  PlacedField,
-  TakePart,
-  Visit,
-} from "../../../../state/keyspace/index.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
-import { ErrorReply, MapReply, PairsReply, type Reply } from "../../resp/reply.ts";
+import type { HashField } from "../../../../state/keyspace/index.ts";
+import { ErrorReply, PairsReply, type Reply } from "../../resp/reply.ts";
 import {
   type Args,
   integerMax,
@@ -21,15 +14,17 @@ import {
   syntaxError,
 } from "../arguments/arguments.ts";
 import { addSummands, parseSummand, zeroSummand } from "../arguments/decimal.ts";
-import { parseRandomCount, randomRanks, type Sample, sampleLong } from "../collections/sampling.ts";
+import { parseRandomCount, randomRanks } from "../collections/sampling.ts";
 import { emptyScan, parseCursor, parseScanOptions, takeFlag } from "../collections/scan.ts";
 import {
   type Command,
   type CommandContext,
   type CommandDefinition,
   defineCommands,
+  type Reading,
 } from "../command.ts";
-import { filledBy, inArgumentChunks } from "../long-reads.ts";
+import { listingOf } from "../collections/listing.ts";
+import { replyOf } from "../long-reads.ts";
 import { changedHash, fieldsWithValues, hashOf, notifyRemoval } from "./access.ts";
 
 function hset(name: string, reply: (added: number) => Reply) {
@@ -104,29 +99,6 @@ function hincrbyfloat(context: CommandContext, args: Args): Reply {
   return value;
 }
 
-function showFields(hash: HashFields, sample: Sample, withValues: boolean): Visit | undefined {
-  let isWanted = false;
-  const takeValue: TakePart = (bytes, start, end) => {
-    if (isWanted) {
-      sample.add(bytes, start, end);
-    }
-  };
-  const takeField: TakePart = (bytes, start, end) => {
-    isWanted = sample.wantsNext();
-    takeValue(bytes, start, end);
-  };
-  if (hash.isVisitable) {
-    return hash.visitOf(takeField, withValues ? takeValue : undefined);
-  }
-  for (const { field, value } of hash.all()) {
-    takeField(field, 0, field.length);
-    if (withValues) {
-      takeValue(value, 0, value.length);
-    }
-  }
-  return undefined;
-}
-
 function hrandfield(context: CommandContext, args: Args): Reply {
   const [key, limit, option] = args as [Uint8Array, Uint8Array?, Uint8Array?];
   const count = limit === undefined ? 1 : parseRandomCount(limit);
@@ -135,13 +107,6 @@ function hrandfield(context: CommandContext, args: Args): Reply {
   }
   const hash = hashOf(context, key);
   const { size } = hash;
-  const shape = option === undefined ? "array" : "pairs";
-  const long = sampleLong(context, count, size, shape, (sample) =>
-    showFields(hash, sample, option !== undefined),
-  );
-  if (long !== undefined) {
-    return long;
-  }
   const ranksOf = (stored: number) => randomRanks(stored, count, context);
   const fields = size === 0 ? [] : count >= size ? hash.all() : hash.choose(ranksOf, count < 0);
   if (limit === undefined) {
@@ -152,8 +117,8 @@ function hrandfield(context: CommandContext, args: Args): Reply {
     : new PairsReply(fieldsWithValues(fields));
 }
 
-function onField(replyOf: (field: HashField | undefined) => Reply): Command["execute"] {
-  return (context, [key, field]) => replyOf(hashOf(context, key).get(field as Uint8Array));
+function onField(answer: (field: HashField | undefined) => Reply): Command["execute"] {
+  return (context, [key, field]) => answer(hashOf(context, key).get(field as Uint8Array));
 }
 
 function hmget(context: CommandContext, [key, ...fields]: Args): Reply {
@@ -161,66 +126,27 @@ function hmget(context: CommandContext, [key, ...fields]: Args): Reply {
   return fields.map((field) => hash.get(field)?.value ?? null);
 }
 
-/** Of one reply. The strings of a longer one are sent from where they lie. */
-const copiedBytesMax = 64 * 1024;
-
 type Wanted = "fields" | "values" | "both";
 
+function* listAll(context: CommandContext, key: Uint8Array | undefined, wanted: Wanted): Reading {
+  const listing = listingOf(context, wanted === "both" ? "map" : "array");
+  const { visit, finish } = hashOf(context, key).listOf(
+    wanted === "values" ? undefined : listing.add,
+    wanted === "fields" ? undefined : listing.add,
+  );
+  yield visit;
+  finish();
+  return listing.reply;
+}
+
 function readAll(name: string, wanted: Wanted): CommandDefinition {
-  const execute: Command["execute"] = (context, [key]) => {
-    const hash = hashOf(context, key);
-    if (context.isInScript) {
-      return listed(hash.all(), wanted);
-    }
-    if (!hash.isVisitable) {
-      const placed = hash.placed();
-      return (placed && written(placed, wanted)) ?? listed(hash.all(), wanted);
-    }
-    const strings = new BulkStrings(wanted === "both" ? "map" : "array");
-    const { add } = strings;
-    const visit = hash.visitOf(
-      wanted === "values" ? undefined : add,
-      wanted === "fields" ? undefined : add,
-    );
-    return filledBy(context, [visit], strings);
+  return {
+    name,
+    arity: 2,
+    flags: ["readonly"],
+    tips: ["nondeterministic_output_order"],
+    execute: (context, [key]) => replyOf(context, listAll(context, key, wanted)),
   };
-  return { name, arity: 2, flags: ["readonly"], tips: ["nondeterministic_output_order"], execute };
-}
-
-function listed(fields: readonly HashField[], wanted: Wanted): Reply {
-  const items: Reply[] = [];
-  for (const { field, value } of fields) {
-    if (wanted !== "values") {
-      items.push(field);
-    }
-    if (wanted !== "fields") {
-      items.push(value);
-    }
-  }
-  return wanted === "both" ? new MapReply(items) : items;
-}
-
-/** Undefined where that is too much to copy. */
-function written(fields: readonly PlacedField[], wanted: Wanted): Reply | undefined {
-  let textBytes = 0;
-  for (const { fieldStart, fieldEnd, valueStart, valueEnd } of fields) {
-    textBytes += wanted === "values" ? 0 : fieldEnd - fieldStart;
-    textBytes += wanted === "fields" ? 0 : valueEnd - valueStart;
-  }
-  if (textBytes > copiedBytesMax) {
-    return undefined;
-  }
-  const count = (wanted === "both" ? 2 : 1) * fields.length;
-  const strings = new BulkStrings(wanted === "both" ? "map" : "array", { count, textBytes });
-  for (const each of fields) {
-    if (wanted !== "values") {
-      strings.add(each.fieldBytes, each.fieldStart, each.fieldEnd);
-    }
-    if (wanted !== "fields") {
-      strings.add(each.valueBytes, each.valueStart, each.valueEnd);
-    }
-  }
-  return strings;
 }
 
 /**
@@ -309,7 +235,7 @@ export const hashCommands: readonly Command[] = defineCommands("hash", [
     name: "hmget",
     arity: -3,
     flags: ["readonly", "fast"],
-    execute: inArgumentChunks("hmget", 1, hmget),
+    execute: hmget,
   },
   {
     name: "hlen",

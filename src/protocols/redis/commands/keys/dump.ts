@@ -11,8 +11,7 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Args } from "../arguments/arguments.ts";
 import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { streamOf } from "../streams/access.ts";
-import { dumpLongStream, streamValue } from "../streams/dump.ts";
-import { dumpLarge } from "./dump-chunked.ts";
+import { streamValue } from "../streams/dump.ts";
 
 export function valueOf(
   { database, keySpace }: Pick<CommandContext, "database" | "keySpace">,
@@ -54,19 +53,7 @@ function versionOf(value: RdbValue): number {
   return hasDeadlines ? versions.withFieldDeadlines : versions.plain;
 }
 
-function dumpOfRead(context: CommandContext, key: Uint8Array): Reply | undefined {
-  return context.database.typeOf(key) === "stream"
-    ? dumpLongStream(context, key)
-    : dumpLarge(context, key);
-}
-
 function dump(context: CommandContext, args: Args): Reply {
-  const large = context.database.isReadOnly
-    ? dumpOfRead(context, args[0] as Uint8Array)
-    : undefined;
-  if (large !== undefined) {
-    return large;
-  }
   const value = valueOf(context, args[0] as Uint8Array);
   if (value === undefined) {
     return null;

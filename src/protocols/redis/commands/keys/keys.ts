@@ -3,7 +3,6 @@
 import { emptyBytes, equalBytes } from "../../../../base/index.ts";
 import { databasesMax } from "../../../../state/keyspace/index.ts";
 import type { KeyRange } from "../../../../state/mvcc/contract.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
   type Args,
@@ -13,14 +12,8 @@ import {
   parseCount,
   syntaxError,
 } from "../arguments/arguments.ts";
-import {
-  type Command,
-  type CommandContext,
-  defineCommands,
-  type StoredResult,
-} from "../command.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { keyAt, keysAt } from "../key-specs.ts";
-import { filledBy, inArgumentChunks } from "../long-reads.ts";
 import { rangeOfKey } from "../permissions/roles.ts";
 
 const sameObjects = "ERR source and destination objects are the same";
@@ -85,8 +78,7 @@ function move(context: CommandContext, args: Args): Reply {
   return 1;
 }
 
-/** Undefined if there is nothing to copy, or the target must stay. */
-function parseCopy(context: CommandContext, args: Args) {
+function copy(context: CommandContext, args: Args): Reply {
   const [from, to] = args as [Uint8Array, Uint8Array];
   const { database, databaseIndex } = context;
   let targetIndex = databaseIndex;
@@ -105,50 +97,12 @@ function parseCopy(context: CommandContext, args: Args) {
     throw new ErrorReply(sameObjects);
   }
   const target = context.keySpace.database(targetIndex);
-  const isPossible = database.has(from) && (mayReplace || !target.has(to));
-  return isPossible ? { from, to, target, targetIndex } : undefined;
-}
-
-function copy(context: CommandContext, args: Args): Reply {
-  const parsed = parseCopy(context, args);
-  if (parsed === undefined) {
+  if (!database.has(from) || (!mayReplace && target.has(to))) {
     return 0;
   }
-  const { from, to, target, targetIndex } = parsed;
-  context.database.copy(from, target, to);
+  database.copy(from, target, to);
   context.notify("g", "copy_to", to, targetIndex);
   return 1;
-}
-
-function copyResult(context: CommandContext, args: Args): StoredResult | undefined {
-  const { database, work } = context;
-  const parsed = parseCopy(context, args);
-  const type = parsed && database.typeOf(parsed.from);
-  if (parsed === undefined || type === undefined || type === "string") {
-    return undefined;
-  }
-  const { from, to, targetIndex } = parsed;
-  const source = database.collection(from, type);
-  if (!source.isVisitable) {
-    return undefined;
-  }
-  const rows = new BulkStrings("array");
-  const isAbandoned = source.isAbandoned();
-  const visit = source.visitOf((key, keyStart, keyEnd, value, valueStart, valueEnd) => {
-    if (!isAbandoned(key.subarray(keyStart, keyEnd))) {
-      work.keep(0, keyEnd - keyStart + valueEnd - valueStart);
-      rows.add(key, keyStart, keyEnd);
-      rows.add(value, valueStart, valueEnd);
-    }
-  }, true);
-  return {
-    target: to,
-    targetIndex,
-    type,
-    event: ["g", "copy_to"],
-    elements: filledBy(context, [visit], rows),
-    copied: { deadlineMs: database.deadlineOf(from), dueMs: source.dueMs, counter: source.counter },
-  };
 }
 
 /** A key in the database that an argument names; nothing if the command fails for that argument. */
@@ -228,7 +182,7 @@ export const keyCommands: readonly Command[] = defineCommands("generic", [
     keys: [keysAt(1, -1, "RO")],
     tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
     keyUse: "lookup",
-    execute: inArgumentChunks("exists", 0, exists),
+    execute: exists,
   },
   {
     name: "touch",
@@ -236,7 +190,7 @@ export const keyCommands: readonly Command[] = defineCommands("generic", [
     flags: ["readonly", "fast"],
     keys: [keysAt(1, -1, "RO")],
     tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-    execute: inArgumentChunks("touch", 0, exists),
+    execute: exists,
   },
   {
     name: "type",
@@ -269,7 +223,6 @@ export const keyCommands: readonly Command[] = defineCommands("generic", [
     flags: ["write", "denyoom"],
     keys: [keyAt(1, "RO access"), keyAt(2, "OW update")],
     rangesOf: rangesOfCopy,
-    result: copyResult,
     execute: copy,
   },
   {

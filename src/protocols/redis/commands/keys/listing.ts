@@ -1,29 +1,23 @@
 // SCAN, KEYS, RANDOMKEY and DBSIZE.
 
-import { release03Level, totalLength, utf8 } from "../../../../base/index.ts";
+import { release03Level, utf8 } from "../../../../base/index.ts";
 import type { Database } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/records/contract.ts";
 import { Glob } from "../../glob.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { type Args, latin1 } from "../arguments/arguments.ts";
+import type { Args } from "../arguments/arguments.ts";
 import { parseCursor, parseScanOptions } from "../collections/scan.ts";
 import {
   type Command,
   type CommandContext,
   defineCommands,
-  type ReadSnapshot,
+  type Pages,
+  type Reading,
 } from "../command.ts";
-import { tooLarge } from "../limits.ts";
-
-type Scanned = [cursor: Uint8Array, keys: Args];
+import { listingOf } from "../collections/listing.ts";
+import { pagesOf, replyOf } from "../long-reads.ts";
 
 /** Keys that KEYS reads in one go. */
 const pageKeys = 1000;
-/** Keys in one chunk of a long read. */
-const chunkKeys = utf8("4096");
-/** Of the keys that KEYS finds in chunks. */
-const foundBytesMax = 256 * 1024 * 1024;
 /** Draws of RANDOMKEY, each of which may meet a key that has just expired. */
 const drawsMax = 100;
 
@@ -44,45 +38,35 @@ function scan({ database, work, clusterLevel }: CommandContext, args: Args): Rep
   return [utf8(String(scanned.cursor / step)), keys];
 }
 
-function keys({ database, work, deferring }: CommandContext, args: Args): Reply {
+function* keys(context: CommandContext, args: Args): Reading {
+  const { database, work } = context;
   const glob = new Glob(args[0] as Uint8Array, work);
   if (glob.literal !== undefined) {
     return database.has(glob.literal) ? [glob.literal] : [];
   }
-  if (deferring !== undefined && database.keyCount > deferring.elementsAtOnceMax) {
-    const chunks = (snapshot: ReadSnapshot): ReadSteps<Reply> =>
-      keysInChunks(snapshot, args[0] as Uint8Array);
-    return deferring.defer({ elementCount: database.keyCount, chunks });
-  }
-  return [...allKeys(database, glob)];
+  const listing = listingOf(context, "array");
+  yield keyPages(database, glob, (names) => {
+    names.forEach((name) => listing.add(name, 0, name.length));
+    return true;
+  });
+  return listing.reply;
 }
 
-function* keysInChunks(snapshot: ReadSnapshot, pattern: Uint8Array): ReadSteps<Reply> {
-  const found = new BulkStrings("array");
-  let foundBytes = 0;
-  let cursor = utf8("0");
-  do {
-    const [next, names] = yield* scanChunk(snapshot, cursor, utf8("MATCH"), pattern);
-    names.forEach((name) => found.add(name, 0, name.length));
-    foundBytes += totalLength(names);
-    if (foundBytes > foundBytesMax) {
-      return tooLarge;
-    }
-    cursor = next;
-  } while (latin1(cursor) !== "0");
-  return found;
-}
-
-function* allKeys(database: Database, pattern?: Glob): Generator<Uint8Array> {
+/** `take` tells whether to go on. */
+function keyPages(
+  database: Database,
+  glob: Glob | undefined,
+  take: (names: Args) => boolean,
+): Pages {
   let cursor = 0;
-  do {
-    const scanned = database.scan(cursor, pageKeys, pattern);
-    yield* scanned.keys;
-    cursor = scanned.cursor;
-  } while (cursor !== 0);
+  return pagesOf(
+    () => database.keyCount,
+    (source) => source.scan(cursor, pageKeys, glob),
+    (scanned) => take(scanned.keys) && (cursor = scanned.cursor) !== 0,
+  );
 }
 
-function randomkey({ database, random, deferring }: CommandContext): Reply {
+function* randomkey({ database, random }: CommandContext): Reading {
   const { keyCount } = database;
   for (let draw = 0; draw < drawsMax && keyCount > 0; draw++) {
     const key = database.keyAt(Math.floor(random() * keyCount));
@@ -91,31 +75,9 @@ function randomkey({ database, random, deferring }: CommandContext): Reply {
     }
   }
   // Nearly all have expired, and will soon be removed.
-  if (deferring !== undefined && keyCount > deferring.elementsAtOnceMax) {
-    return deferring.defer({ elementCount: keyCount, chunks: firstKeyInChunks });
-  }
-  const first = allKeys(database).next();
-  return first.done === true ? null : first.value;
-}
-
-function* firstKeyInChunks(snapshot: ReadSnapshot): ReadSteps<Reply> {
-  let cursor = utf8("0");
-  do {
-    const [next, [first]] = yield* scanChunk(snapshot, cursor);
-    if (first !== undefined) {
-      return first;
-    }
-    cursor = next;
-  } while (latin1(cursor) !== "0");
-  return null;
-}
-
-function* scanChunk(
-  snapshot: ReadSnapshot,
-  cursor: Uint8Array,
-  ...options: Args
-): ReadSteps<Scanned> {
-  return (yield* snapshot.run("scan", [cursor, utf8("COUNT"), chunkKeys, ...options])) as Scanned;
+  let first: Uint8Array | undefined;
+  yield keyPages(database, undefined, (names) => (first = names[0]) === undefined);
+  return first ?? null;
 }
 
 export const listingCommands: readonly Command[] = defineCommands("generic", [
@@ -134,7 +96,7 @@ export const listingCommands: readonly Command[] = defineCommands("generic", [
     keys: [],
     categories: ["keyspace", "dangerous"],
     tips: ["request_policy:all_shards", "nondeterministic_output_order"],
-    execute: keys,
+    execute: (context, args) => replyOf(context, keys(context, args)),
   },
   {
     name: "randomkey",
@@ -142,7 +104,7 @@ export const listingCommands: readonly Command[] = defineCommands("generic", [
     flags: ["readonly"],
     keys: [],
     tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-    execute: randomkey,
+    execute: (context) => replyOf(context, randomkey(context)),
   },
   {
     name: "dbsize",

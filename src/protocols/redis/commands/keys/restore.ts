@@ -1,21 +1,12 @@
 // RESTORE: creates a key from a dump.
-//
-// A value that is too large for one log entry is added to a staging key in parts, and that then
-// replaces the key (docs/decisions/large-commands.md). Two arguments name a staging key: its name,
-// and the deadline that the last part has answered, or 0. Whether it exists tells nothing, since
-// all fields of a hash may have expired.
 
-import { release03Level } from "../../../../base/index.ts";
 import {
   fromUnixMs,
   ListElements,
   ScoredMembers,
   SetMembers,
-  TooMuchWork,
-  transientDatabase,
   type Work,
 } from "../../../../state/keyspace/index.ts";
-import { partsOfDump } from "../../rdb/dump-parts.ts";
 import { RdbFormatError, RdbReader } from "../../rdb/rdb-reader.ts";
 import { contentOfDump, type RdbValue, readRdbValue, versionOfDump } from "../../rdb/value.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
@@ -28,18 +19,9 @@ import {
   syntaxError,
 } from "../arguments/arguments.ts";
 import { invalidExpireTime } from "../arguments/deadline.ts";
-import { call } from "../chunks.ts";
-import { stagingKeyExpired, stagingKeyOf, stagingTtlMs } from "./staging.ts";
-import { type Calls, type Command, type CommandContext, defineCommands } from "../command.ts";
-import { tooLarge } from "../limits.ts";
+import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { streamOf } from "../streams/access.ts";
 import { storeStream } from "../streams/dump.ts";
-
-/**
- * A dump of that size may have to be restored in parts, which is possible only while no later
- * command of its connection is on its way to the log.
- */
-const largeDumpBytesMin = 32 * 1024;
 
 export const wrongChecksum: ErrorReply = new ErrorReply(
   "ERR DUMP payload version or checksum are wrong",
@@ -67,13 +49,8 @@ export function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   throw badDump;
 }
 
-/** The key does not exist, unless `value` is a part of what it becomes. */
-export function storeValue(
-  context: CommandContext,
-  key: Uint8Array,
-  value: RdbValue,
-  isPart = false,
-): void {
+/** The key does not exist. */
+export function storeValue(context: CommandContext, key: Uint8Array, value: RdbValue): void {
   const { database, keySpace, nowMs } = context;
   switch (value.type) {
     case "string":
@@ -97,7 +74,7 @@ export function storeValue(
       return;
     }
     case "stream":
-      storeStream(keySpace, streamOf(database, key), value, nowMs, isPart);
+      storeStream(keySpace, streamOf(database, key), value, nowMs);
       return;
     default: {
       const members = new ScoredMembers(database.collection(key, "zset"));
@@ -142,15 +119,7 @@ function parseOptions(args: Args): RestoreOptions {
 }
 
 function restore(context: CommandContext, args: Args): Reply {
-  return restoreWith(context, args, () => {
-    const value = parseDump(args[2] as Uint8Array, context.work);
-    return () => storeValue(context, args[0] as Uint8Array, value);
-  });
-}
-
-/** `prepare` checks the value before anything is changed, and gives what stores it. */
-function restoreWith(context: CommandContext, args: Args, prepare: () => () => void): Reply {
-  const [key, time, , ...rest] = args as [Uint8Array, Uint8Array, ...Args];
+  const [key, time, dump, ...rest] = args as [Uint8Array, Uint8Array, Uint8Array, ...Args];
   const { database, keySpace, nowMs, notify } = context;
   const { mayReplace, isAbsolute } = parseOptions(rest);
   if (!mayReplace && database.has(key)) {
@@ -163,7 +132,7 @@ function restoreWith(context: CommandContext, args: Args, prepare: () => () => v
   if (!isAbsolute && parseInteger(time) + BigInt(nowMs) > integerMax) {
     throw new ErrorReply(invalidExpireTime("restore"));
   }
-  const store = prepare();
+  const value = parseDump(dump, context.work);
   const deadlineMs = timeMs === 0 || isAbsolute ? fromUnixMs(keySpace, timeMs) : timeMs + nowMs;
   const existed = database.delete(key);
   if (deadlineMs !== 0 && deadlineMs <= nowMs) {
@@ -172,111 +141,17 @@ function restoreWith(context: CommandContext, args: Args, prepare: () => () => v
     }
     return "OK";
   }
-  store();
+  storeValue(context, key, value);
   database.setDeadline(key, Math.min(deadlineMs, Number.MAX_SAFE_INTEGER));
   notify("g", "restore", key);
   return "OK";
 }
 
-/** Throws `stagingKeyExpired`. */
-function openStagingKey({ keySpace, nowMs }: CommandContext, [name, deadline]: Args) {
-  const deadlineMs = parseCount(deadline as Uint8Array);
-  if (deadlineMs !== 0 && deadlineMs <= nowMs) {
-    throw stagingKeyExpired;
-  }
-  return { staging: keySpace.database(transientDatabase), key: stagingKeyOf(name as Uint8Array) };
-}
-
-/**
- * The key, the staging key, and a dump of some elements; or pairs of an offset and a piece of a
- * string.
- */
-function addPart(context: CommandContext, args: Args): Reply {
-  const { staging, key } = openStagingKey(context, args.slice(1));
-  if (args.length === 4) {
-    const part = parseDump(args[3] as Uint8Array, context.work);
-    storeValue({ ...context, database: staging }, key, part, true);
-  }
-  for (let at = 3; at + 1 < args.length; at += 2) {
-    staging.writeStringPart(key, parseCount(args[at] as Uint8Array), args[at + 1] as Uint8Array);
-  }
-  const deadlineMs = Math.floor(context.nowMs) + stagingTtlMs;
-  staging.setDeadline(key, deadlineMs);
-  return deadlineMs;
-}
-
-/** As RESTORE, with the staging key in place of the dump. */
-function restoreStaged(context: CommandContext, args: Args): Reply {
-  return restoreWith(context, args.toSpliced(3, 1), () => {
-    const { staging, key } = openStagingKey(context, args.slice(2));
-    return () => {
-      if (staging.has(key)) {
-        staging.move(key, context.database, args[0] as Uint8Array);
-      }
-    };
-  });
-}
-
-function* restoreInParts(
-  args: readonly Uint8Array[],
-  name: Uint8Array,
-  partBytesMax: number,
-): Calls<Reply> {
-  const [key, time, dump, ...options] = args as [
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-    ...Uint8Array[],
-  ];
-  const content = contentOfDump(dump);
-  if (content === undefined) {
-    return wrongChecksum;
-  }
-  let deadlineMs = 0;
-  try {
-    for (const part of partsOfDump(content, versionOfDump(dump), partBytesMax)) {
-      const reply = yield* call("restorepart", key, name, deadlineMs, ...part);
-      if (reply instanceof ErrorReply) {
-        return reply;
-      }
-      deadlineMs = reply as number;
-    }
-  } catch (error) {
-    if (error instanceof RdbFormatError || error instanceof TooMuchWork) {
-      return error instanceof RdbFormatError ? badDump : tooLarge;
-    }
-    throw error;
-  }
-  return deadlineMs === 0
-    ? badDump
-    : yield* call("restoredraft", key, time, name, deadlineMs, ...options);
-}
-
-export const restoreCommands: readonly Command[] = defineCommands("generic", [
-  {
-    name: "restore",
-    arity: -4,
-    flags: ["write", "denyoom"],
-    keys: "OW update",
-    categories: ["keyspace", "dangerous"],
-    endsBatch: ([, , dump]) => (dump?.length ?? 0) >= largeDumpBytesMin,
-    inParts: restoreInParts,
-    execute: restore,
-  },
-  {
-    name: "restorepart",
-    arity: -5,
-    flags: ["write", "denyoom"],
-    traits: ["internal"],
-    featureLevel: release03Level,
-    execute: addPart,
-  },
-  {
-    name: "restoredraft",
-    arity: -5,
-    flags: ["write"],
-    traits: ["internal"],
-    featureLevel: release03Level,
-    execute: restoreStaged,
-  },
-]);
+export const restoreCommand: Command = defineCommand("generic", {
+  name: "restore",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  keys: "OW update",
+  categories: ["keyspace", "dangerous"],
+  execute: restore,
+});

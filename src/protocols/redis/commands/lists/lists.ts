@@ -1,7 +1,6 @@
 // List commands that work on the ends or by index: LPUSH, LPOP, LRANGE, LTRIM, LSET and the like.
 
 import { ListElements } from "../../../../state/keyspace/index.ts";
-import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import {
   type Args,
@@ -21,8 +20,8 @@ import {
   defineCommands,
 } from "../command.ts";
 import { numberedKeys } from "../key-specs.ts";
-import { filledBy } from "../long-reads.ts";
-import { ltrimInChunks } from "./chunked.ts";
+import { listingOf } from "../collections/listing.ts";
+import { listedBy, replyOf } from "../long-reads.ts";
 
 export function listOf({ database }: CommandContext, key: Uint8Array): ListElements {
   return new ListElements(database.collection(key, "list"));
@@ -107,11 +106,8 @@ function lrange(context: CommandContext, [key, ...bounds]: Args): Reply {
   boundsOf(bounds, 0);
   const list = listOf(context, key as Uint8Array);
   const [from, to] = boundsOf(bounds, list.size);
-  if (to - from <= listedMax || context.isInScript || !list.isVisitable) {
-    return list.slice(from, to - from);
-  }
-  const strings = new BulkStrings("array");
-  return filledBy(context, [list.visitOf(from, to - from, strings.add)], strings);
+  const listing = listingOf(context, "array");
+  return replyOf(context, listedBy(list.visitOf(from, to - from, listing.add), listing));
 }
 
 function ltrim(context: CommandContext, [key, ...bounds]: Args): Reply {
@@ -191,7 +187,6 @@ export const listCommands: readonly Command[] = defineCommands("list", [
     arity: 4,
     flags: ["write"],
     keys: "RW delete",
-    inChunks: ltrimInChunks,
     execute: ltrim,
   },
   {

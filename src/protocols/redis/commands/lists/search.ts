@@ -1,6 +1,7 @@
 // LPOS, LREM and LINSERT: list commands that search by value.
 
 import {
+  type Database,
   type ElementSearch,
   ListElements,
   type Matches,
@@ -13,8 +14,8 @@ import {
   parseSignedCount,
   syntaxError,
 } from "../arguments/arguments.ts";
-import { type Command, type CommandContext, defineCommands, type LongRead } from "../command.ts";
-import { linsertInChunks, lremInChunks } from "./chunked.ts";
+import { type Command, type CommandContext, defineCommands, type Reading } from "../command.ts";
+import { pagesOf, replyOf } from "../long-reads.ts";
 
 const rankIsZero =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
@@ -57,7 +58,7 @@ function parseSearchOptions(args: Args): SearchOptions {
 
 /** What LPOS has found so far. */
 class Search {
-  /** Where the next chunk resumes. */
+  /** Where the next page begins. */
   pausedAt: Uint8Array | undefined;
   readonly #value: Uint8Array;
   readonly #options: SearchOptions;
@@ -93,7 +94,8 @@ class Search {
     };
   }
 
-  add({ ranks, rowCount, pausedAt }: Matches): void {
+  /** Returns whether it must go on. */
+  add({ ranks, rowCount, pausedAt }: Matches): boolean {
     const { rank } = this.#options;
     for (const found of ranks) {
       const at = this.#comparisons + found;
@@ -103,55 +105,41 @@ class Search {
     }
     this.#comparisons += rowCount;
     this.pausedAt = pausedAt;
+    return pausedAt !== undefined;
   }
 }
 
-function lpos({ database, deferring }: CommandContext, args: Args): Reply {
+function* lpos({ database, deferring }: CommandContext, args: Args): Reading {
   const [key, wanted, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const options = parseSearchOptions(rest);
-  const list = new ListElements(database.collection(key, "list"));
-  const search = new Search(wanted, options, list.size);
-  search.add(list.search(search.rest(deferring?.elementsAtOnceMax)));
-  return deferring === undefined || search.pausedAt === undefined
-    ? search.reply
-    : deferring.defer(restOf(search, key, deferring.elementsAtOnceMax));
-}
-
-function restOf(search: Search, key: Uint8Array, stepRows: number): LongRead {
-  const chunk = ({ database }: CommandContext): Matches => {
-    const list = new ListElements(database.collection(key, "list"));
-    return list.search(search.rest(stepRows), search.pausedAt);
-  };
-  return {
-    elementCount: search.leftCount,
-    *chunks(snapshot) {
-      while (search.pausedAt !== undefined) {
-        search.add(yield* snapshot.read("own", chunk));
-      }
-      return search.reply;
-    },
-  };
+  const listIn = (source: Database) => new ListElements(source.collection(key, "list"));
+  const search = new Search(wanted, options, listIn(database).size);
+  const searchOn = (source: Database): Matches =>
+    listIn(source).search(search.rest(deferring?.elementsAtOnceMax), search.pausedAt);
+  // Most end with the first page.
+  if (search.add(searchOn(database))) {
+    yield pagesOf(
+      () => search.leftCount,
+      searchOn,
+      (found) => search.add(found),
+    );
+  }
+  return search.reply;
 }
 
 function lrem(context: CommandContext, args: Args): Reply {
   const [key, limit, wanted] = args as [Uint8Array, Uint8Array, Uint8Array];
   const count = parseSignedCount(limit);
   const list = new ListElements(context.database.collection(key, "list"));
-  return remove(context, key, list, list.positionsOf(wanted, Math.abs(count) || all, count < 0));
+  return removeElements(
+    context,
+    key,
+    list,
+    list.positionsOf(wanted, Math.abs(count) || all, count < 0),
+  );
 }
 
-function lremsome(context: CommandContext, args: Args): Reply {
-  const [key, matches, value, cursor] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
-  const count = parseCount(matches);
-  const limit = Math.max(1, parseCount(args[4] as Uint8Array));
-  const list = new ListElements(context.database.collection(key, "list"));
-  const wanted = { value, matchesMax: Math.abs(count) || all, isReverse: count < 0, limit };
-  const { positions, next } = list.positionsBehind(cursor, wanted);
-  const nextCursor = next?.slice() ?? null;
-  return [remove(context, key, list, positions), nextCursor];
-}
-
-function remove(
+export function removeElements(
   { database, notify }: CommandContext,
   key: Uint8Array,
   list: ListElements,
@@ -170,7 +158,7 @@ function remove(
 }
 
 /** `find` gives the position of the pivot. */
-function insert(
+export function insertElement(
   { database, notify }: CommandContext,
   args: Args,
   find: (list: ListElements, pivot: Uint8Array) => Uint8Array | undefined,
@@ -194,29 +182,21 @@ function insert(
 }
 
 function linsert(context: CommandContext, args: Args): Reply {
-  return insert(context, args, (list, pivot) => list.positionsOf(pivot, 1, false)[0]);
-}
-
-function linsertnear(context: CommandContext, args: Args): Reply {
-  const limit = Math.max(1, parseCount(args[5] as Uint8Array));
-  let cursor: Uint8Array | undefined;
-  const size = insert(context, args, (list, value) => {
-    const wanted = { value, matchesMax: 1, isReverse: false, limit };
-    const { positions, next } = list.positionsBehind(args[4] as Uint8Array, wanted);
-    cursor = positions.length === 0 ? next?.slice() : undefined;
-    return positions[0];
-  });
-  return cursor ?? size;
+  return insertElement(context, args, (list, pivot) => list.positionsOf(pivot, 1, false)[0]);
 }
 
 export const listSearchCommands: readonly Command[] = defineCommands("list", [
-  { name: "lpos", arity: -3, flags: ["readonly"], execute: lpos },
+  {
+    name: "lpos",
+    arity: -3,
+    flags: ["readonly"],
+    execute: (context, args) => replyOf(context, lpos(context, args)),
+  },
   {
     name: "lrem",
     arity: 4,
     flags: ["write"],
     keys: "RW delete",
-    inChunks: lremInChunks,
     execute: lrem,
   },
   {
@@ -224,17 +204,6 @@ export const listSearchCommands: readonly Command[] = defineCommands("list", [
     arity: 5,
     flags: ["write", "denyoom"],
     keys: "RW insert",
-    inChunks: linsertInChunks,
     execute: linsert,
-  },
-  // LREM with a cursor and a limit on the elements that it compares. It answers the next cursor.
-  { name: "lremsome", arity: 6, flags: ["write"], traits: ["internal"], execute: lremsome },
-  // The same for LINSERT. Its reply is the next cursor while the search must go on.
-  {
-    name: "linsertnear",
-    arity: 7,
-    flags: ["write", "denyoom"],
-    traits: ["internal"],
-    execute: linsertnear,
   },
 ]);

@@ -1,14 +1,12 @@
 // SINTERCARD, SUNIONCARD and SDIFFCARD.
 
-import { SetMembers, unionOf } from "../../../../state/keyspace/index.ts";
+import type { Algebra, SetMembers } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import { parseNumberedKeys } from "../arguments/numbered-keys.ts";
 import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { numberedKeys } from "../key-specs.ts";
-import { countLarge } from "../sorted-sets/combined-chunked.ts";
-import { Source, withWeights } from "../sorted-sets/combined-sources.ts";
-import { type FoundMembers, intersection, readLarge, setsOf } from "./algebra.ts";
+import { combineSets, setsOf } from "./algebra.ts";
 
 const negativeLimit = "ERR LIMIT can't be negative";
 
@@ -30,45 +28,21 @@ function parseLimit(options: Args, ignored?: string): number {
   return limit === 0 ? Number.POSITIVE_INFINITY : limit;
 }
 
-class CountedMembers implements FoundMembers {
-  readonly #limit: number;
-  #count = 0;
-
-  constructor(limit: number) {
-    this.#limit = limit;
-  }
-
-  readonly add = (): void => {
-    this.#count++;
-  };
-
-  *replyAfter<Pause>(showing: Iterable<Pause>): Generator<Pause, Reply, undefined> {
-    for (const pause of showing) {
-      if (this.#count >= this.#limit) {
-        break;
-      }
-      yield pause;
-    }
-    return Math.min(this.#count, this.#limit);
-  }
+function countOf(
+  context: CommandContext,
+  sets: readonly SetMembers[],
+  algebra: Algebra,
+  limit: number,
+): number {
+  let count = 0;
+  combineSets(context, sets, algebra, () => count++, limit);
+  return Math.min(count, limit);
 }
 
 function sintercard(context: CommandContext, args: Args): Reply {
   const { keys, rest } = parseNumberedKeys(args, 0);
   const limit = parseLimit(rest);
-  const collections = keys.map((key) => context.database.collection(key, "set"));
-  const sets = collections.map((collection) => new SetMembers(collection));
-  const long =
-    context.deferring !== undefined && sets.every((set) => set.isVisitable)
-      ? countLarge(
-          context,
-          withWeights(
-            collections.map((each, at) => new Source(keys[at] as Uint8Array, each, "set")),
-          ),
-          Number.isFinite(limit) ? limit : 0,
-        )
-      : undefined;
-  return long === undefined ? intersection(sets, limit).length : long;
+  return countOf(context, setsOf(context, keys), "intersection", limit);
 }
 
 function sunioncard(context: CommandContext, args: Args): Reply {
@@ -81,27 +55,7 @@ function sunioncard(context: CommandContext, args: Args): Reply {
   if (largest >= limit || sizes.length < 2) {
     return Math.min(largest, limit);
   }
-  const long = readLarge(context, keys, sets, "union", () => new CountedMembers(limit));
-  return long === undefined ? Math.min(unionOf(sets).length, limit) : long;
-}
-
-/** Up to `limit`. Undefined if the first `lookedAtMax` members of `first` do not tell. */
-function countApart(
-  first: SetMembers,
-  others: readonly SetMembers[],
-  limit: number,
-  lookedAtMax: number,
-): number | undefined {
-  let [count, lookedAt] = [0, 0];
-  for (const member of first.walk()) {
-    if (lookedAtMax - lookedAt++ < limit - count) {
-      return undefined;
-    }
-    if (!others.some((set) => set.has(member)) && ++count === limit) {
-      break;
-    }
-  }
-  return count;
+  return countOf(context, sets, "union", limit);
 }
 
 function sdiffcard(context: CommandContext, args: Args): Reply {
@@ -114,16 +68,7 @@ function sdiffcard(context: CommandContext, args: Args): Reply {
   if (countMin >= limit || othersSize === 0) {
     return Math.min(countMin, limit);
   }
-  // A limit is mostly there to end soon.
-  const atOnceMax = context.deferring?.elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
-  const soon = countApart(first, others, limit, atOnceMax);
-  if (soon !== undefined) {
-    return soon;
-  }
-  const long = readLarge(context, keys, sets, "difference", () => new CountedMembers(limit));
-  return long === undefined
-    ? (countApart(first, others, limit, Number.POSITIVE_INFINITY) as number)
-    : long;
+  return countOf(context, sets, "difference", limit);
 }
 
 const common = { arity: -3, flags: ["readonly"], keys: [numberedKeys(1, "RO access")] } as const;

@@ -3,10 +3,10 @@
 
 import { compareBytes, copyOfPart } from "../../../../base/index.ts";
 import type { SetMembers, TakePart } from "../../../../state/keyspace/index.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { type Reply, SetReply } from "../../resp/reply.ts";
 import { integerOf } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
+import { type Listing, listingOf } from "../collections/listing.ts";
 
 /** The default of Redis' `set-max-intset-entries`. */
 export const integersMax = 512;
@@ -46,30 +46,35 @@ export function integersOf(context: CommandContext, set: SetMembers): Uint8Array
   return inListedOrder(context, members);
 }
 
-/** The same order for members that a read receives one by one. */
+/** The same order for members that come one by one. */
 export class ListedMembers {
-  readonly #strings = new BulkStrings("set");
+  readonly #context: CommandContext;
+  readonly #listing: Listing;
   /** Held back while they may have to be sorted. */
   #integers: Uint8Array[] | undefined = [];
+
+  constructor(context: CommandContext) {
+    this.#context = context;
+    this.#listing = listingOf(context, "set");
+  }
 
   readonly add: TakePart = (bytes, start, end) => {
     const integers = this.#integers;
     if (integers === undefined) {
-      this.#strings.add(bytes, start, end);
+      this.#listing.add(bytes, start, end);
       return;
     }
     const member = copyOfPart(bytes, start, end);
     if (integers.push(member) > integersMax || !isInteger(member)) {
       this.#integers = undefined;
-      integers.forEach((each) => this.#strings.add(each, 0, each.length));
+      integers.forEach((each) => this.#listing.add(each, 0, each.length));
     }
   };
 
-  /** Runs the chunks of `showing`, which may add members, and then makes the reply. */
-  *replyAfter<Pause>(showing: Iterable<Pause>): Generator<Pause, Reply, undefined> {
-    yield* showing;
+  /** To be asked once, in the end. */
+  get reply(): Reply {
     return this.#integers === undefined
-      ? this.#strings
-      : new SetReply(this.#integers.sort(byValue));
+      ? this.#listing.reply
+      : new SetReply(inListedOrder(this.#context, this.#integers));
   }
 }

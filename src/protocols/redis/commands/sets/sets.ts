@@ -1,20 +1,14 @@
 // Set commands on one key, and SMOVE.
 
 import { equalBytes, utf8 } from "../../../../base/index.ts";
-import { SetMembers, type TakePart, type Visit } from "../../../../state/keyspace/index.ts";
+import { SetMembers } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply, SetReply } from "../../resp/reply.ts";
 import { type Args, mustBePositive, parseCount, syntaxError } from "../arguments/arguments.ts";
-import {
-  parseRandomCount,
-  randomRank,
-  randomRanks,
-  type Sample,
-  sampleLong,
-} from "../collections/sampling.ts";
+import { parseRandomCount, randomRank, randomRanks } from "../collections/sampling.ts";
 import { emptyScan, parseCursor, parseScanOptions, scannedWhole } from "../collections/scan.ts";
 import { type Command, type CommandContext, countBehindKey, defineCommands } from "../command.ts";
 import { keyAt } from "../key-specs.ts";
-import { filledBy, inArgumentChunks } from "../long-reads.ts";
+import { listedBy, replyOf } from "../long-reads.ts";
 import { inListedOrder, integersOf, ListedMembers } from "./integer-sets.ts";
 
 function setOf({ database }: CommandContext, key: Uint8Array | undefined): SetMembers {
@@ -106,19 +100,6 @@ function popFrom(context: CommandContext, set: SetMembers, count: number): Uint8
   });
 }
 
-function showMembers(set: SetMembers, { wantsNext, add }: Sample): Visit | undefined {
-  const take: TakePart = (bytes, start, end) => {
-    if (wantsNext()) {
-      add(bytes, start, end);
-    }
-  };
-  if (set.isVisitable) {
-    return set.visitOf(take);
-  }
-  set.visitAll(take);
-  return undefined;
-}
-
 function srandmember(context: CommandContext, args: Args): Reply {
   const [key, limit] = args as [Uint8Array, Uint8Array?];
   if (args.length > 2) {
@@ -129,10 +110,6 @@ function srandmember(context: CommandContext, args: Args): Reply {
   const { size } = set;
   if (size === 0) {
     return limit === undefined ? null : [];
-  }
-  const long = sampleLong(context, count, size, "array", (sample) => showMembers(set, sample));
-  if (long !== undefined) {
-    return long;
   }
   const members =
     count >= size
@@ -187,10 +164,10 @@ export const setCommands: readonly Command[] = defineCommands("set", [
     name: "smismember",
     arity: -3,
     flags: ["readonly", "fast"],
-    execute: inArgumentChunks("smismember", 1, (context, [key, ...members]) => {
+    execute: (context, [key, ...members]) => {
       const set = setOf(context, key);
       return members.map((member) => (set.has(member) ? 1 : 0));
-    }),
+    },
   },
   {
     name: "smembers",
@@ -198,12 +175,8 @@ export const setCommands: readonly Command[] = defineCommands("set", [
     flags: ["readonly"],
     tips: ["nondeterministic_output_order"],
     execute(context, [key]) {
-      const set = setOf(context, key);
-      if (context.isInScript || !set.isVisitable) {
-        return new SetReply(inListedOrder(context, set.all()));
-      }
-      const members = new ListedMembers();
-      return filledBy(context, [set.visitOf(members.add)], () => members.replyAfter([]));
+      const members = new ListedMembers(context);
+      return replyOf(context, listedBy(setOf(context, key).visitOf(members.add), members));
     },
   },
   {

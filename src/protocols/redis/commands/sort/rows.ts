@@ -1,11 +1,10 @@
 // Holds the elements of a SORT with their weights, and orders them. With a small LIMIT it keeps
 // only the top ones.
 
-import { compareBytes, emptyBytes, finish, type Steps } from "../../../../base/index.ts";
-import { ByteRun, NumberList } from "../../../../state/keyspace/index.ts";
+import { compareBytes, emptyBytes } from "../../../../base/index.ts";
+import { ByteRun, sortedIndexes } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { floatSyntax } from "../arguments/floats.ts";
-import { orderOf } from "../collections/merge-sort.ts";
 import type { SortOptions } from "./options.ts";
 
 const notNumbers = "ERR One or more scores can't be converted into double";
@@ -19,7 +18,7 @@ export class SortRows {
   readonly #options: SortOptions;
   readonly #wantedCount: number;
   /** The weights, for numbers. */
-  #numbers = new NumberList();
+  #numbers: number[] = [];
   /** And for texts in other keys; what has none comes first. */
   #texts: (Uint8Array | undefined)[] = [];
   /** The last of the wanted rows so far, once they stand in front and in order. */
@@ -35,8 +34,7 @@ export class SortRows {
     const { isText, by } = this.#options;
     const row = this.elements.count;
     if (!isText) {
-      this.#numbers.truncate(row);
-      this.#numbers.push(numberOf(weight));
+      this.#numbers[row] = numberOf(weight);
     } else if (by !== undefined) {
       this.#texts[row] = weight;
     }
@@ -49,20 +47,17 @@ export class SortRows {
   }
 
   /** The indexes of the elements that LIMIT wants. */
-  *order(): Steps<Uint32Array> {
+  order(): number[] {
     const { offset, limit } = this.#options;
-    return (yield* orderOf(this.elements.count, this.#compare, offset + limit)).subarray(offset);
+    return sortedIndexes(this.elements.count, this.#compare).slice(offset, offset + limit);
   }
 
   #prune(): void {
     const [elements, numbers, texts] = [this.elements, this.#numbers, this.#texts];
-    const kept = [...finish(orderOf(elements.count, this.#compare, this.#wantedCount))];
+    const kept = sortedIndexes(elements.count, this.#compare).slice(0, this.#wantedCount);
     this.elements = new ByteRun();
     kept.forEach((row) => elements.show(row, this.elements.add));
-    this.#numbers = new NumberList();
-    if (!this.#options.isText) {
-      kept.forEach((row) => this.#numbers.push(numbers.get(row)));
-    }
+    this.#numbers = kept.map((row) => numbers[row] ?? 0);
     this.#texts = kept.map((row) => texts[row]);
     this.#bound = kept.length - 1;
   }
@@ -73,8 +68,8 @@ export class SortRows {
     if (isText && by !== undefined) {
       order = compareTexts(this.#texts[first], this.#texts[second]);
     } else {
-      const a = isText ? 0 : this.#numbers.get(first);
-      const b = isText ? 0 : this.#numbers.get(second);
+      const a = isText ? 0 : (this.#numbers[first] as number);
+      const b = isText ? 0 : (this.#numbers[second] as number);
       order = a === b ? this.elements.compare(first, second) : a < b ? -1 : 1;
     }
     return isDescending ? -order : order;

@@ -1,26 +1,19 @@
 // SORT and SORT_RO: sort a list, set or sorted set by its elements or by the values of other keys.
 
-import { emptyBytes, finish } from "../../../../base/index.ts";
+import { emptyBytes } from "../../../../base/index.ts";
 import {
   allScores,
   ListElements,
   packedElementsMax,
   SetMembers,
-  type TakePart,
   WrongTypeError,
 } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { type Args, targetOf } from "../arguments/arguments.ts";
-import {
-  type Command,
-  type CommandContext,
-  defineCommands,
-  type StoredResult,
-} from "../command.ts";
+import { type Command, type CommandContext, defineCommands } from "../command.ts";
 import { keyAt, unknownKeys } from "../key-specs.ts";
 import { inListedOrder } from "../sets/integer-sets.ts";
 import { scoredMembers } from "../sorted-sets/access.ts";
-import { sortInChunks } from "./chunked.ts";
 import { listPart, lookUp, parseOptions, patternOf, type SortOptions } from "./options.ts";
 import { SortRows } from "./rows.ts";
 
@@ -54,42 +47,14 @@ function elementsOf(
   return [];
 }
 
-/** `isAlone` says that nothing else is read between the elements. */
-function forEachElement(
-  context: CommandContext,
-  key: Uint8Array,
-  isAlone: boolean,
-  add: (element: Uint8Array) => void,
-): void {
-  const { database } = context;
-  const type = database.typeOf(key);
-  const all = Number.MAX_SAFE_INTEGER;
-  const take: TakePart = (bytes, start, end) => add(bytes.subarray(start, end));
-  if (isAlone && type === "list") {
-    const list = new ListElements(database.collection(key, type));
-    if (list.isVisitable) {
-      list.visitOf(0, all, take).run();
-      return;
-    }
-  }
-  if (isAlone && type === "zset") {
-    const members = scoredMembers(database, key);
-    if (members.isVisitable) {
-      members.visitOf(allScores, 0, all, false, take).run();
-      return;
-    }
-  }
-  elementsOf(context, key, 0, all, false).forEach(add);
-}
-
 /** The part that LIMIT wants. */
 function sorted(context: CommandContext, key: Uint8Array, options: SortOptions): Uint8Array[] {
   const { by } = options;
   const rows = new SortRows(options);
-  forEachElement(context, key, by === undefined, (element) =>
-    rows.add(element, by === undefined ? element : lookUp(context, by, element)),
-  );
-  return Array.from(finish(rows.order()), (index) => rows.elements.at(index));
+  for (const element of elementsOf(context, key, 0, Number.MAX_SAFE_INTEGER, false)) {
+    rows.add(element, by === undefined ? element : lookUp(context, by, element));
+  }
+  return rows.order().map((index) => rows.elements.at(index));
 }
 
 function expectStore({ database }: CommandContext, key: Uint8Array, options: SortOptions): void {
@@ -139,7 +104,7 @@ function optionsOf(
   return options;
 }
 
-function listAtOnce(
+function list(
   context: CommandContext,
   key: Uint8Array,
   options: SortOptions,
@@ -148,16 +113,12 @@ function listAtOnce(
   const elements = options.isSorted
     ? sorted(context, key, options)
     : elementsOf(context, key, offset, limit, options.isDescending);
+  context.work.hold(elements.length * get.length);
   return get.length === 0
     ? elements
     : elements.flatMap((element) =>
         get.map((pattern) => lookUp(context, pattern, element) ?? null),
       );
-}
-
-function list(context: CommandContext, key: Uint8Array, options: SortOptions): Reply {
-  const long = sortInChunks(context, key, options);
-  return long === undefined ? listAtOnce(context, key, options) : long;
 }
 
 function sort(isReadOnly: boolean) {
@@ -172,22 +133,9 @@ function sort(isReadOnly: boolean) {
     if (!mayFail) {
       expectStore(context, key, options);
     }
-    const values = listAtOnce(context, key, options).map((value) => value ?? emptyBytes);
+    const values = list(context, key, options).map((value) => value ?? emptyBytes);
     return store(context, options.target, values);
   };
-}
-
-function sortResult(context: CommandContext, args: Args): StoredResult | undefined {
-  const options = optionsOf(context, args, false);
-  return (
-    options.target && {
-      target: options.target,
-      targetIndex: context.databaseIndex,
-      type: "list",
-      event: ["l", "sortstore"],
-      elements: list(context, args[0] as Uint8Array, options),
-    }
-  );
 }
 
 function isSet({ database }: CommandContext, key: Uint8Array): boolean {
@@ -209,7 +157,6 @@ export const sortCommands: readonly Command[] = defineCommands("generic", [
     findKeys: (args) => [args[0], sortTarget(args)].filter((key) => key !== undefined),
     writes: (args) => sortTarget(args) !== undefined,
     keyPattern: patternOf,
-    result: sortResult,
     execute: sort(false),
   },
   {

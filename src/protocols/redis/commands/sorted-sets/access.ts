@@ -5,9 +5,10 @@ import {
   type Database,
   type ScoredMember,
   ScoredMembers,
+  type ScoredRun,
 } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, interleave, PairsReply, type Reply } from "../../resp/reply.ts";
-import type { CommandContext, StoredResult } from "../command.ts";
+import type { CommandContext } from "../command.ts";
 
 /** Throws WrongTypeError. */
 export function scoredMembers(database: Database, key: Uint8Array): ScoredMembers {
@@ -38,29 +39,19 @@ export function notifyRemoval(
   }
 }
 
-/** What `storeMembers` would store, from a reply that has the members with their scores. */
-export function membersResult(
-  { databaseIndex }: CommandContext,
-  target: Uint8Array,
-  elements: Reply,
-  event: string,
-): StoredResult {
-  return { target, targetIndex: databaseIndex, type: "zset", event: ["z", event], elements };
-}
-
 /** Replaces `key`, whatever it was; without members it is gone. Returns how many there are. */
 export function storeMembers(
   { database, notify }: CommandContext,
   key: Uint8Array,
-  members: readonly ScoredMember[],
+  members: ScoredRun,
   event: string,
 ): number {
   const wasThere = database.delete(key);
   scoredMembers(database, key).fill(members);
-  if (members.length > 0) {
+  if (members.count > 0) {
     notify("z", event, key);
   } else if (wasThere) {
     notify("g", "del", key);
   }
-  return members.length;
+  return members.count;
 }

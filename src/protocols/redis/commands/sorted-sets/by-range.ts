@@ -1,8 +1,6 @@
 // The ZRANGE, ZCOUNT and ZREMRANGE commands, by rank, score or name.
 
-import { allScores, type ScoredMembers } from "../../../../state/keyspace/index.ts";
-import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
-import { formatDouble } from "../../resp/doubles.ts";
+import { allScores, ScoredRun } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { type Args, parseCount } from "../arguments/arguments.ts";
 import {
@@ -10,21 +8,13 @@ import {
   type CommandContext,
   type CommandDefinition,
   defineCommands,
-  type StoredResult,
 } from "../command.ts";
 import { keyAt } from "../key-specs.ts";
-import { filledBy } from "../long-reads.ts";
-import {
-  membersReply,
-  membersResult,
-  notifyRemoval,
-  scoredMembers,
-  storeMembers,
-} from "./access.ts";
-import { removeNamesInChunks, removeRanksInChunks, removeScoresInChunks } from "./chunked.ts";
+import { memberListingOf } from "../collections/listing.ts";
+import { listedBy, replyOf } from "../long-reads.ts";
+import { notifyRemoval, scoredMembers, storeMembers } from "./access.ts";
 import {
   countPart,
-  listPart,
   parseRange,
   parseRangeQuery,
   type RangeForm,
@@ -44,35 +34,10 @@ function rangeCommand(name: string, form: RangeForm): CommandDefinition {
 
 function listRange(context: CommandContext, key: Uint8Array, query: RangeQuery): Reply {
   const members = scoredMembers(context.database, key);
-  const written = context.isInScript ? undefined : writePart(context, members, query);
-  return written === undefined ? membersReply(listPart(members, query), query.withScores) : written;
-}
-
-/** Undefined for a part that is small or must be listed. */
-function writePart(
-  context: CommandContext,
-  members: ScoredMembers,
-  query: RangeQuery,
-): Reply | undefined {
-  const { find, isReverse, withScores } = query;
-  const part = members.isVisitable ? find(members) : undefined;
-  if (part === undefined || countPart(members, part) <= listedMax) {
-    return undefined;
-  }
-  const strings = new BulkStrings(withScores ? "scores" : "array");
-  const visit = members.visitOf(
-    part.range,
-    part.offset,
-    part.limit,
-    isReverse,
-    (name, start, end, score) => {
-      strings.add(name, start, end);
-      if (withScores) {
-        strings.addText(formatDouble(score));
-      }
-    },
-  );
-  return filledBy(context, [visit], strings);
+  const { range, offset, limit } = query.find(members);
+  const { listing, take } = memberListingOf(context, query.withScores);
+  const visit = members.visitOf(range, offset, limit, query.isReverse, take);
+  return replyOf(context, listedBy(visit, listing));
 }
 
 function zrangestore(context: CommandContext, [target, source, ...rest]: Args): Reply {
@@ -80,14 +45,9 @@ function zrangestore(context: CommandContext, [target, source, ...rest]: Args): 
   const members = scoredMembers(context.database, source as Uint8Array);
   const { range, offset, limit } = query.find(members);
   members.expectCopy(range, offset, limit);
-  const part = members.list(range, offset, limit, query.isReverse);
+  const part = new ScoredRun();
+  members.visitOf(range, offset, limit, query.isReverse, part.add).run();
   return storeMembers(context, target as Uint8Array, part, "zrangestore");
-}
-
-function rangeResult(context: CommandContext, [target, source, ...rest]: Args): StoredResult {
-  const query = { ...parseRangeQuery(rest, { isStored: true }), withScores: true };
-  const members = listRange(context, source as Uint8Array, query);
-  return membersResult(context, target as Uint8Array, members, "zrangestore");
 }
 
 function countCommand(name: string, kind: RangeKind): CommandDefinition {
@@ -104,7 +64,8 @@ function countCommand(name: string, kind: RangeKind): CommandDefinition {
   };
 }
 
-function removalCommand(name: string, kind: RangeKind): CommandDefinition {
+/** A further argument limits their number (../release-0-2/partial-removals.ts). */
+export function removalCommand(name: string, kind: RangeKind): CommandDefinition {
   return {
     name,
     arity: 4,
@@ -146,19 +107,11 @@ export const rangeCommands: readonly Command[] = defineCommands("sortedset", [
     arity: -5,
     flags: ["write", "denyoom"],
     keys: [keyAt(1, "OW update"), keyAt(2, "RO access")],
-    result: rangeResult,
     execute: zrangestore,
   },
   countCommand("zcount", "score"),
   countCommand("zlexcount", "name"),
-  { ...removalCommand("zremrangebyrank", "rank"), inChunks: removeRanksInChunks },
-  { ...removalCommand("zremrangebyscore", "score"), inChunks: removeScoresInChunks },
-  { ...removalCommand("zremrangebylex", "name"), inChunks: removeNamesInChunks },
-  // With a limit as its last argument.
-  {
-    ...removalCommand("zremrangebyscore", "score"),
-    name: "zremsomebyscore",
-    arity: 5,
-    traits: ["internal"],
-  },
+  removalCommand("zremrangebyrank", "rank"),
+  removalCommand("zremrangebyscore", "score"),
+  removalCommand("zremrangebylex", "name"),
 ]);

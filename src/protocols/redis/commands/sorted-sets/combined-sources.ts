@@ -4,17 +4,14 @@
 import { greatestOf } from "../../../../base/index.ts";
 import {
   type Algebra,
-  allScores,
   type Collection,
   packedElementsMax,
   type ScoredMember,
   ScoredMembers,
   SetMembers,
   type TakeMember,
-  type Visit,
 } from "../../../../state/keyspace/index.ts";
 import type { CommandContext } from "../command.ts";
-import { scoredMembers } from "./access.ts";
 
 export type Aggregate = (first: number, second: number) => number;
 
@@ -52,7 +49,10 @@ export class Source {
   }
 
   scoreOf(member: Uint8Array): number | undefined {
-    return scoreIn(this.#set, member);
+    if (this.#set instanceof ScoredMembers) {
+      return this.#set.scoreOf(member);
+    }
+    return this.#set.has(member) ? 1 : undefined;
   }
 
   walk(): Iterable<ScoredMember> {
@@ -66,16 +66,6 @@ export class Source {
     } else {
       this.#set.visitAll(take);
     }
-  }
-
-  /** A visit that does the same later; undefined where there can be none. */
-  visitOf(take: TakeMember): Visit | undefined {
-    if (!this.#set.isVisitable) {
-      return undefined;
-    }
-    return this.#set instanceof SetMembers
-      ? this.#set.visitOf((bytes, start, end) => take(bytes, start, end, 1))
-      : this.#set.visitOf(allScores, 0, Number.MAX_SAFE_INTEGER, false, take);
   }
 }
 
@@ -97,28 +87,6 @@ function* walkScored(set: SetMembers): Iterable<ScoredMember> {
 export function withWeights(all: readonly Source[], weights: readonly number[] = []): Sources {
   all.forEach((source, at) => source.weigh(weights[at] ?? 1));
   return all as Sources;
-}
-
-/** As `scoreOf`, without counting the members: at an old revision that may take long. */
-export function scoresOf(
-  context: CommandContext,
-  key: Uint8Array,
-  members: readonly Uint8Array[],
-): (number | undefined)[] {
-  const set = plainSetOf(context, key) ?? scoredMembers(context.database, key);
-  return members.map((member) => scoreIn(set, member));
-}
-
-function plainSetOf({ database }: CommandContext, key: Uint8Array): SetMembers | undefined {
-  const isSet = database.typeOf(key) === "set";
-  return isSet ? new SetMembers(database.collection(key, "set")) : undefined;
-}
-
-function scoreIn(set: SetMembers | ScoredMembers, member: Uint8Array): number | undefined {
-  if (set instanceof ScoredMembers) {
-    return set.scoreOf(member);
-  }
-  return set.has(member) ? 1 : undefined;
 }
 
 /** Infinities that cancel each other out make 0. */

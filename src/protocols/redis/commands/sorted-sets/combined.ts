@@ -1,11 +1,11 @@
 // ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD. Members of a plain set have the score
 // 1.
 
-import { compareBytes } from "../../../../base/index.ts";
-import type { Algebra, ScoredMember } from "../../../../state/keyspace/index.ts";
+import { type Algebra, ScoredRun } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import { parseDouble } from "../arguments/floats.ts";
+import { memberListingOf } from "../collections/listing.ts";
 import {
   type Command,
   type CommandContext,
@@ -13,8 +13,8 @@ import {
   defineCommands,
 } from "../command.ts";
 import { keyAt, numberedKeys } from "../key-specs.ts";
-import { membersReply, membersResult, scoredMembers, storeMembers } from "./access.ts";
-import { combineInChunks, countLarge } from "./combined-chunked.ts";
+import { scoredMembers, storeMembers } from "./access.ts";
+import { combine, countShared, tableOf } from "./combinations.ts";
 import { inPlaceOf, noteStored } from "./combined-in-place.ts";
 import {
   type Aggregate,
@@ -24,12 +24,8 @@ import {
   type Source,
   sourceOf,
   type Sources,
-  weighted,
   withWeights,
 } from "./combined-sources.ts";
-import { FoundMembers } from "./member-table.ts";
-
-type Combine = (sources: Sources, aggregate: Aggregate) => ScoredMember[];
 
 const notAWeight = "ERR weight value is not a float";
 const negativeLimit = "ERR LIMIT can't be negative";
@@ -99,43 +95,6 @@ function parseOptions(
   return { weights, aggregate, withScores };
 }
 
-function union(sources: readonly Source[], aggregate: Aggregate): ScoredMember[] {
-  const found = new FoundMembers();
-  for (const source of smallestFirst(sources)) {
-    source.visitAll((bytes, start, end, score) =>
-      found.add(bytes, start, end, weighted(source, score), aggregate),
-    );
-  }
-  return found.list();
-}
-
-/** Goes through the smallest one, and looks its members up in the others. */
-function* shared(sources: Sources, aggregate: Aggregate): Iterable<ScoredMember> {
-  const [smallest, ...others] = smallestFirst(sources);
-  for (const { member, score } of smallest.walk()) {
-    let value: number | undefined = weighted(smallest, score);
-    for (const other of others) {
-      const otherScore = other.scoreOf(member);
-      if (otherScore === undefined) {
-        value = undefined;
-        break;
-      }
-      // As in Redis, 0 times an infinity makes a sum 0 here, and counts as 0 in a union.
-      value = aggregate(value, other.times(otherScore));
-    }
-    if (value !== undefined) {
-      yield { member, score: value };
-    }
-  }
-}
-
-const intersection: Combine = (sources, aggregate) => [...shared(sources, aggregate)];
-
-const difference: Combine = ([first, ...others]) =>
-  [...first.walk()].filter(({ member }) =>
-    others.every((other) => other.scoreOf(member) === undefined),
-  );
-
 /** Returns the size of the target; undefined if that must be made anew. */
 function combineInPlace(
   context: CommandContext,
@@ -154,7 +113,7 @@ function combineInPlace(
     return undefined;
   }
   const set = scoredMembers(context.database, target);
-  const members = union(inPlace.others, aggregate);
+  const { members } = tableOf(smallestFirst(inPlace.others), aggregate);
   if (algebra === "union") {
     // The largest source comes last in any union, so sums are rounded alike.
     set.merge(members, (score, before) =>
@@ -164,10 +123,6 @@ function combineInPlace(
     set.merge(members, () => undefined);
   }
   return set.size;
-}
-
-function byScore(a: ScoredMember, b: ScoredMember): number {
-  return a.score === b.score ? compareBytes(a.member, b.member) : a.score < b.score ? -1 : 1;
 }
 
 function zintercard(context: CommandContext, args: Args): Reply {
@@ -183,21 +138,8 @@ function zintercard(context: CommandContext, args: Args): Reply {
       throw new ErrorReply(negativeLimit);
     }
   }
-  const weightedSources = withWeights(sources);
-  const long = countLarge(context, weightedSources, limit);
-  if (long !== undefined) {
-    return long;
-  }
-  let count = 0;
-  for (const _ of shared(weightedSources, Math.min)) {
-    if (++count === limit) {
-      break;
-    }
-  }
-  return count;
+  return countShared(context.work, withWeights(sources), limit);
 }
-
-const combines: Readonly<Record<Algebra, Combine>> = { union, intersection, difference };
 
 function commandsOf(name: string, algebra: Algebra): CommandDefinition[] {
   const parse = (context: CommandContext, args: Args, command: string) => {
@@ -205,18 +147,6 @@ function commandsOf(name: string, algebra: Algebra): CommandDefinition[] {
     const isStored = command !== name;
     const parsed = parseOptions(options, sources, algebra !== "difference", isStored);
     return { sources: withWeights(sources, parsed.weights), ...parsed };
-  };
-  const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);
-  const list = (
-    { deferring }: CommandContext,
-    sources: Sources,
-    aggregate: Aggregate,
-    withScores: boolean,
-  ): Reply => {
-    const long = combineInChunks(sources, algebra, aggregate, withScores);
-    return deferring !== undefined && long.elementCount > deferring.elementsAtOnceMax
-      ? deferring.defer(long)
-      : membersReply(combine(sources, aggregate), withScores);
   };
   const store = `${name}store`;
   return [
@@ -230,7 +160,9 @@ function commandsOf(name: string, algebra: Algebra): CommandDefinition[] {
         if (algebra === "union") {
           expectCombined(context, algebra, sources, 0);
         }
-        return list(context, sources, aggregate, withScores);
+        const { listing, take } = memberListingOf(context, withScores);
+        combine(context.work, sources, algebra, aggregate).showSorted(take);
+        return listing.reply;
       },
     },
     {
@@ -238,11 +170,6 @@ function commandsOf(name: string, algebra: Algebra): CommandDefinition[] {
       arity: -4,
       flags: ["write", "denyoom"],
       keys: [keyAt(1, "OW update"), numberedKeys(2, "RO access")],
-      result(context, [target, ...args]) {
-        const { sources, aggregate } = parse(context, args, store);
-        const members = list(context, sources, aggregate, true);
-        return membersResult(context, target as Uint8Array, members, store);
-      },
       execute(context, [target, ...args]) {
         const { sources, aggregate } = parse(context, args, store);
         const size = combineInPlace(context, algebra, target as Uint8Array, sources, aggregate);
@@ -251,7 +178,9 @@ function commandsOf(name: string, algebra: Algebra): CommandDefinition[] {
           return size;
         }
         expectCombined(context, algebra, sources, 2);
-        return storeMembers(context, target as Uint8Array, combine(sources, aggregate), store);
+        const members = new ScoredRun();
+        combine(context.work, sources, algebra, aggregate).showSorted(members.add);
+        return storeMembers(context, target as Uint8Array, members, store);
       },
     },
   ];

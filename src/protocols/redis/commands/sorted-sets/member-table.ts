@@ -1,21 +1,16 @@
 // An open-addressing hash table of members and scores, keyed by bytes. It makes neither a string
 // nor an array for a member: for millions that would take longer than all the rest.
 
-import { ByteRun, NumberList, type ScoredMember } from "../../../../state/keyspace/index.ts";
+import { ScoredRun } from "../../../../state/keyspace/index.ts";
 
-const slotsMin = 64;
-const movedAtOnce = 2;
+const slotsMin = 16;
 
-export class FoundMembers {
+export class MemberTable {
   /** In the order in which they came. */
-  readonly names: ByteRun = new ByteRun();
-  readonly scores: NumberList = new NumberList();
-  readonly #hashes = new NumberList();
+  readonly members: ScoredRun = new ScoredRun();
+  readonly #hashes: number[] = [];
   /** By hash: the index of a member + 1, or 0. At most half full. */
   #slots = new Int32Array(slotsMin);
-  /** The smaller table, while the first so many members are only there. */
-  #former: Int32Array | undefined;
-  #unmovedCount = 0;
 
   /** A member that is there already gets what `aggregate` makes of its score and this one. */
   add(
@@ -25,17 +20,21 @@ export class FoundMembers {
     score: number,
     aggregate: (first: number, second: number) => number,
   ): void {
+    const { members } = this;
     const hash = hashOf(bytes, start, end);
     const index = this.#find(hash, bytes, start, end);
     if (index >= 0) {
-      this.scores.set(index, aggregate(this.scores.get(index), score));
+      members.scores[index] = aggregate(members.scores[index] as number, score);
       return;
     }
-    this.names.add(bytes, start, end);
-    this.scores.push(score);
+    members.add(bytes, start, end, score);
     this.#hashes.push(hash);
-    this.#enter(this.#hashes.length - 1);
-    this.#grow();
+    if (2 * members.count < this.#slots.length) {
+      this.#enter(hash, members.count - 1);
+    } else {
+      this.#slots = new Int32Array(4 * this.#slots.length);
+      this.#hashes.forEach((each, at) => this.#enter(each, at));
+    }
   }
 
   /** -1 for a member that is not there. */
@@ -43,29 +42,14 @@ export class FoundMembers {
     return this.#find(hashOf(bytes, start, end), bytes, start, end);
   }
 
-  list(): ScoredMember[] {
-    const { names, scores } = this;
-    const members: ScoredMember[] = [];
-    for (let index = 0; index < scores.length; index++) {
-      members.push({ member: names.at(index), score: scores.get(index) });
-    }
-    return members;
-  }
-
   #find(hash: number, bytes: Uint8Array, start: number, end: number): number {
-    const index = this.#findIn(this.#slots, hash, bytes, start, end);
-    return index >= 0 || this.#former === undefined
-      ? index
-      : this.#findIn(this.#former, hash, bytes, start, end);
-  }
-
-  #findIn(slots: Int32Array, hash: number, bytes: Uint8Array, start: number, end: number): number {
+    const slots = this.#slots;
     const mask = slots.length - 1;
     for (let slot = hash & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
       const index = (slots[slot] as number) - 1;
       if (
-        this.#hashes.get(index) === hash &&
-        this.names.compareWith(index, bytes, start, end) === 0
+        this.#hashes[index] === hash &&
+        this.members.names.compareWith(index, bytes, start, end) === 0
       ) {
         return index;
       }
@@ -73,29 +57,14 @@ export class FoundMembers {
     return -1;
   }
 
-  #enter(index: number): void {
+  #enter(hash: number, index: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    let slot = this.#hashes.get(index) & mask;
+    let slot = hash & mask;
     while (slots[slot] !== 0) {
       slot = (slot + 1) & mask;
     }
     slots[slot] = index + 1;
-  }
-
-  /** Rehashes incrementally: to move ten million at once would take seconds. */
-  #grow(): void {
-    if (2 * this.scores.length >= this.#slots.length) {
-      this.#former = this.#slots;
-      this.#unmovedCount = this.scores.length;
-      this.#slots = new Int32Array(4 * this.#former.length);
-    }
-    for (let left = Math.min(movedAtOnce, this.#unmovedCount); left > 0; left--) {
-      this.#enter(--this.#unmovedCount);
-    }
-    if (this.#unmovedCount === 0) {
-      this.#former = undefined;
-    }
   }
 }
 

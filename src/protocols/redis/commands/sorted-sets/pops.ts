@@ -1,12 +1,6 @@
 // ZPOPMIN, ZPOPMAX, ZMPOP and ZRANDMEMBER.
 
-import {
-  allScores,
-  type ScoredMember,
-  type ScoredMembers,
-  type TakeMember,
-  type Visit,
-} from "../../../../state/keyspace/index.ts";
+import { allScores, type ScoredMember } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import {
   type Args,
@@ -16,7 +10,7 @@ import {
   syntaxError,
 } from "../arguments/arguments.ts";
 import { parseNumberedKeys, parsePopCount } from "../arguments/numbered-keys.ts";
-import { parseRandomCount, randomRanks, type Sample, sampleLong } from "../collections/sampling.ts";
+import { parseRandomCount, randomRanks } from "../collections/sampling.ts";
 import {
   type Command,
   type CommandContext,
@@ -92,30 +86,6 @@ export function zmpop(context: CommandContext, args: Args): Reply {
   return [key, popped.map(({ member, score }) => [member, new DoubleReply(score)])];
 }
 
-/** From the last to the first, as Redis answers when all are asked for. */
-function showMembers(
-  members: ScoredMembers,
-  { wantsNext, add, addScore }: Sample,
-  withScores: boolean,
-): Visit | undefined {
-  const take: TakeMember = (bytes, start, end, score) => {
-    if (!wantsNext()) {
-      return;
-    }
-    add(bytes, start, end);
-    if (withScores) {
-      addScore(score);
-    }
-  };
-  const all = Number.MAX_SAFE_INTEGER;
-  if (members.isVisitable) {
-    return members.visitOf(allScores, 0, all, true, take);
-  }
-  const listed = members.list(allScores, 0, all, true);
-  listed.forEach(({ member, score }) => take(member, 0, member.length, score));
-  return undefined;
-}
-
 function zrandmember(context: CommandContext, args: Args): Reply {
   const [key, limit] = args as [Uint8Array, Uint8Array?];
   const withScores = args.length === 3 && optionOf(args[2]) === "WITHSCORES";
@@ -128,12 +98,7 @@ function zrandmember(context: CommandContext, args: Args): Reply {
   if (size === 0) {
     return limit === undefined ? null : [];
   }
-  const long = sampleLong(context, count, size, withScores ? "scores" : "array", (sample) =>
-    showMembers(members, sample, withScores),
-  );
-  if (long !== undefined) {
-    return long;
-  }
+  // From the last to the first, as Redis answers when all are asked for.
   const chosen =
     count >= size
       ? members.list(allScores, 0, size, true)

@@ -18,7 +18,6 @@ import {
   takeFlag,
 } from "../collections/scan.ts";
 import { type Command, type CommandContext, defineCommands } from "../command.ts";
-import { inArgumentChunks } from "../long-reads.ts";
 import { nameOf, notifyRemoval, scoredMembers } from "./access.ts";
 
 const notANumber = "ERR resulting score is not a number (NaN)";
@@ -249,10 +248,10 @@ export const sortedSetCommands: readonly Command[] = defineCommands("sortedset",
     name: "zmscore",
     arity: -3,
     flags: ["readonly", "fast"],
-    execute: inArgumentChunks("zmscore", 1, ({ database }, [key, ...names]) => {
+    execute: ({ database }, [key, ...names]) => {
       const members = scoredMembers(database, key as Uint8Array);
       return names.map((member) => scoreReply(members.scoreOf(member)));
-    }),
+    },
   },
   { name: "zrank", arity: -3, flags: ["readonly", "fast"], execute: rank(false) },
   { name: "zrevrank", arity: -3, flags: ["readonly", "fast"], execute: rank(true) },

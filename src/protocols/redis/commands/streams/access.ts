@@ -12,12 +12,11 @@ import {
   type StreamId,
   streamId,
   streamIdMax,
-  type Visit,
 } from "../../../../state/keyspace/index.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
-import { latin1, parseCount } from "../arguments/arguments.ts";
-import type { CommandContext } from "../command.ts";
+import { type Args, latin1, parseCount } from "../arguments/arguments.ts";
+import { listingOf } from "../collections/listing.ts";
+import type { CommandContext, Reading } from "../command.ts";
 
 const invalidId = "ERR Invalid stream ID specified as stream command argument";
 const idBytesMax = 127;
@@ -117,32 +116,22 @@ export function entryReply({ id, fields }: StreamEntry): Reply {
   return [idReply(id), fields];
 }
 
-export interface ListedEntries {
-  readonly reply: Reply;
-  readonly count: number;
-  /** Fills `reply`, if it has very many entries. */
-  readonly visits: readonly Visit[];
-}
-
 /** The arguments behind the stream are those of its `list`. */
-export function listEntries(
-  { deferring }: CommandContext,
+export function* listEntries(
+  context: CommandContext,
   entries: StreamEntries,
   ...part: [first: StreamId, last: StreamId, limit: number, isReverse: boolean]
-): ListedEntries {
-  if (deferring !== undefined && part[2] > deferring.elementsAtOnceMax) {
-    const reply = new BulkStrings("array");
-    const visit = entries.visitOf(...part, ({ id, fields }) => {
-      reply.beginArray(2);
-      reply.addText(formatStreamId(id));
-      reply.beginArray(fields.length);
-      fields.forEach((field) => reply.add(field, 0, field.length));
-    });
-    const count = visit?.elementCount ?? 0;
-    if (visit !== undefined && count > deferring.elementsAtOnceMax) {
-      return { reply, count, visits: [visit] };
-    }
-  }
-  const found = entries.list(...part);
-  return { reply: found.map(entryReply), count: found.length, visits: [] };
+): Reading<{ readonly reply: Reply; readonly count: number }> {
+  const listing = listingOf(context, "array");
+  let count = 0;
+  yield entries.visitOf(...part, ({ id, fields }) => {
+    listing.addEntry(formatStreamId(id), fields);
+    count++;
+  });
+  return { reply: listing.reply, count };
+}
+
+/** With a further COUNT at `at`: the last one holds. */
+export function withCount(args: Args, at: number, count: number): Args {
+  return args.toSpliced(at, 0, utf8("COUNT"), utf8(`${Math.ceil(count)}`));
 }

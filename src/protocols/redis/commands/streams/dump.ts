@@ -1,6 +1,5 @@
 // Converts streams to and from the RDB format, for DUMP and RESTORE.
 
-import { emptyBytes, totalLength } from "../../../../base/index.ts";
 import {
   type ClockOffset,
   type Consumer,
@@ -14,19 +13,8 @@ import {
   streamIdMax,
   toUnixMs,
 } from "../../../../state/keyspace/index.ts";
-import {
-  type RdbGroup,
-  RdbGroupWriter,
-  type RdbPending,
-  type RdbStream,
-  RdbStreamWriter,
-  withReleased,
-} from "../../rdb/stream.ts";
-import { dumpInSteps, versions } from "../../rdb/value.ts";
-import type { Reply } from "../../resp/reply.ts";
-import type { CommandContext } from "../command.ts";
-import { type Stream, streamOf } from "./access.ts";
-import { allPending, GroupPages } from "./group-pages.ts";
+import { type RdbGroup, type RdbPending, type RdbStream, withReleased } from "../../rdb/stream.ts";
+import type { Stream } from "./access.ts";
 import { ReadCounter } from "./lag.ts";
 
 export function pendingValue(clock: ClockOffset, entry: PendingEntry): PendingEntry {
@@ -67,65 +55,8 @@ export function streamValue(clock: ClockOffset, { entries, groups }: Stream): Rd
   };
 }
 
-/** Read-only DUMP in chunks. Undefined for a stream that is small enough to dump at once. */
-export function dumpLongStream(
-  { deferring, database, keySpace }: CommandContext,
-  key: Uint8Array,
-): Reply | undefined {
-  if (deferring === undefined) {
-    return undefined;
-  }
-  const stream = streamOf(database, key);
-  const { state, length } = stream.entries;
-  const groups = stream.groups.all();
-  const elementCount = groups.reduce(
-    (sum, group) => sum + group.pendingCount() + group.consumerCount,
-    length,
-  );
-  if (elementCount <= deferring.elementsAtOnceMax) {
-    return undefined;
-  }
-  const writer = new RdbStreamWriter();
-  const visit = stream.entries.visitOf(0n, streamIdMax, Number.MAX_SAFE_INTEGER, false, writer.add);
-  if (visit === undefined && length > 0) {
-    return undefined;
-  }
-  const unnamed = groups.map((group) => group.consumer(emptyBytes)?.number ?? noConsumer);
-  return deferring.defer({
-    elementCount,
-    *chunks(snapshot) {
-      const written: Uint8Array[][] = [];
-      for (const [at, { name, position }] of groups.entries()) {
-        let lacksOwner = false;
-        const group = new RdbGroupWriter();
-        const pages = new GroupPages(deferring, snapshot, key, name);
-        yield* pages.byId(allPending, (entry) => {
-          group.addPending(pendingValue(keySpace, entry));
-          const owner = entry.consumer === noConsumer ? (unnamed[at] as number) : entry.consumer;
-          group.addOwned(owner, entry.id);
-          lacksOwner ||= owner === noConsumer;
-        });
-        yield* pages.consumers(
-          (_, consumer) => consumerValue(keySpace, consumer),
-          group.addConsumer,
-        );
-        if (lacksOwner) {
-          group.addConsumer({ name: emptyBytes, number: noConsumer, seenMs: 0, activeMs: 0 });
-        }
-        written.push(group.end({ name, ...position }, state.added));
-      }
-      if (visit !== undefined) {
-        yield* visit.inSteps(snapshot.pinned);
-      }
-      const parts = writer.end(state, written);
-      snapshot.work.keep(0, totalLength(parts));
-      return yield* dumpInSteps(parts, versions.withStreamCounters);
-    },
-  });
-}
-
 /**
- * The stream does not exist, unless `value` is a part of it. No delivery counts as later than
+ * The stream does not exist. No delivery counts as later than
  * `deliveredMsMax`: the dump may come from a server whose clock is ahead, and an entry with a
  * negative idle time would not be found.
  */
@@ -134,7 +65,6 @@ export function storeStream(
   { entries, groups }: Stream,
   value: RdbStream,
   deliveredMsMax: number,
-  isPart: boolean,
 ): void {
   for (const entry of value.entries) {
     entries.add(entry);
@@ -143,18 +73,14 @@ export function storeStream(
   entries.update({ lastId, maxDeletedId, added });
   const counter = new ReadCounter(entries);
   for (const { name, lastId: groupLastId, read, pending, consumers } of value.groups) {
-    if (!isPart || groups.get(name) === undefined) {
-      groups.create(name, {
-        lastId: groupLastId,
-        read: value.hasCounters ? read : counter.countUpTo(groupLastId),
-      });
-    }
+    groups.create(name, {
+      lastId: groupLastId,
+      read: value.hasCounters ? read : counter.countUpTo(groupLastId),
+    });
     const group = groups.get(name) as StreamGroup;
     const entryOf = new Map(pending.map((entry) => [formatStreamId(entry.id), entry]));
     for (const { name: consumerName, seenMs, activeMs, pending: ids } of consumers) {
-      const consumer =
-        (isPart ? group.consumer(consumerName) : undefined) ??
-        group.addConsumer(consumerName, fromUnixMs(clock, seenMs));
+      const consumer = group.addConsumer(consumerName, fromUnixMs(clock, seenMs));
       group.updateConsumer({ ...consumer, activeMs: fromUnixMs(clock, activeMs) });
       for (const id of ids) {
         const entry = entryOf.get(formatStreamId(id)) as RdbPending;

@@ -7,7 +7,6 @@ import { type Command, type CommandContext, defineContainer } from "../command.t
 import { keyAt } from "../key-specs.ts";
 import { subcommandSyntaxError } from "../spec.ts";
 import { groupIn, parseStreamBound, parseStreamId, type Stream, streamOf } from "./access.ts";
-import { deleteConsumerInChunks, destroyGroupInChunks } from "./chunked.ts";
 
 const noStream =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use " +
@@ -145,7 +144,6 @@ const container = defineContainer("stream", { name: "xgroup", keys: [keyAt(2, "R
     keys: [keyAt(2, "RW delete")],
     usage: "<key> <group> <consumer>",
     doc: "Remove a consumer with its pending entries.",
-    inChunks: deleteConsumerInChunks,
     execute: deleteConsumer,
   },
   {
@@ -155,7 +153,6 @@ const container = defineContainer("stream", { name: "xgroup", keys: [keyAt(2, "R
     keys: [keyAt(2, "RW delete")],
     usage: "<key> <group>",
     doc: "Remove a consumer group.",
-    inChunks: destroyGroupInChunks,
     execute: destroy,
   },
   {

@@ -3,7 +3,6 @@
 import { emptyBytes } from "../../../../base/index.ts";
 import {
   type ClockOffset,
-  type Consumer,
   deliveredMsOf,
   deliveriesOf,
   noConsumer,
@@ -12,17 +11,13 @@ import {
   streamIdMax,
   toUnixMs,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/records/contract.ts";
-import { appendReply } from "../../resp/append-reply.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
-import { ErrorReply, type MapReply, mapReplyOf, type Reply } from "../../resp/reply.ts";
+import { ErrorReply, mapReplyOf, type Reply } from "../../resp/reply.ts";
 import { type Args, noSuchKey, optionOf, parseCount } from "../arguments/arguments.ts";
-import { type Command, type CommandContext, defineContainer } from "../command.ts";
+import { type Command, type CommandContext, defineContainer, type Reading } from "../command.ts";
 import { keyAt } from "../key-specs.ts";
-import { filledBy } from "../long-reads.ts";
+import { replyOf } from "../long-reads.ts";
 import { subcommandSyntaxError } from "../spec.ts";
 import { entryReply, groupIn, idReply, listEntries, type Stream, streamOf } from "./access.ts";
-import { allPending, GroupPages, type TakePending } from "./group-pages.ts";
 import { producerFacts } from "./idempotency.ts";
 import { type LagOf, lagsIn } from "./lag.ts";
 
@@ -30,29 +25,16 @@ import { type LagOf, lagsIn } from "./lag.ts";
 const shownDefault = 10;
 /** Redis keeps about so many entries together. */
 const nodeEntries = 100;
-const shortListMax = 32;
 
-function consumersOf(context: CommandContext, key: Uint8Array, group: StreamGroup): Reply {
-  const { deferring, nowMs } = context;
-  const describe = (owner: StreamGroup, { name, number, seenMs, activeMs }: Consumer): Reply =>
+function consumersOf({ nowMs }: CommandContext, group: StreamGroup): Reply {
+  return group.consumers().map(({ name, number, seenMs, activeMs }) =>
     mapReplyOf({
       name,
-      pending: owner.pendingCount(number),
+      pending: group.pendingCount(number),
       idle: Math.max(0, nowMs - seenMs),
       inactive: activeMs === 0 ? -1 : Math.max(0, nowMs - activeMs),
-    });
-  if (deferring === undefined || group.consumerCount <= deferring.elementsAtOnceMax) {
-    return group.consumers().map((consumer) => describe(group, consumer));
-  }
-  return deferring.defer({
-    elementCount: group.consumerCount,
-    *chunks(snapshot) {
-      const reply = new BulkStrings("array");
-      const pages = new GroupPages(deferring, snapshot, key, group.name);
-      yield* pages.consumers(describe, (facts) => appendReply(reply, facts));
-      return reply;
-    },
-  });
+    }),
+  );
 }
 
 /** As all replies on groups begin. */
@@ -101,89 +83,24 @@ function listPending(
   return rows;
 }
 
-/** Adds the rows of `listPending` to `rows`. */
-function addInChunks(
-  clock: ClockOffset,
-  rows: BulkStrings,
-  pages: GroupPages,
-  limit: number,
-  consumer?: number,
-): ReadSteps<void> {
-  let count = 0;
-  const take: TakePending = (entry, owner) => {
-    appendReply(rows, pendingRow(clock, entry, consumer === undefined ? owner : undefined));
-    return ++count === limit;
-  };
-  return pages.byId({ ...allPending, consumer }, take, limit);
-}
-
-function fullConsumer(
-  clock: ClockOffset,
-  { name, seenMs, activeMs }: Consumer,
-  count: number,
-  pending: Reply,
-): MapReply {
-  return mapReplyOf({
-    name,
-    "seen-time": toUnixMs(clock, seenMs),
-    "active-time": activeMs === 0 ? -1 : toUnixMs(clock, activeMs),
-    "pel-count": count,
-    pending,
-  });
-}
-
-function groupFacts(group: StreamGroup, lagOf: LagOf) {
-  return { ...progressOf(group, lagOf), "pel-count": group.pendingCount() };
-}
-
 function fullGroup(clock: ClockOffset, group: StreamGroup, lagOf: LagOf, limit: number): Reply {
   const consumers = group.consumers();
   const names = new Map(consumers.map(({ name, number }) => [number, name]));
   names.set(noConsumer, emptyBytes);
   return mapReplyOf({
-    ...groupFacts(group, lagOf),
+    ...progressOf(group, lagOf),
+    "pel-count": group.pendingCount(),
     pending: listPending(clock, group, limit, undefined, names),
-    consumers: consumers.map((each) =>
-      fullConsumer(
-        clock,
-        each,
-        group.pendingCount(each.number),
-        listPending(clock, group, limit, each.number),
-      ),
+    consumers: consumers.map(({ name, number, seenMs, activeMs }) =>
+      mapReplyOf({
+        name,
+        "seen-time": toUnixMs(clock, seenMs),
+        "active-time": activeMs === 0 ? -1 : toUnixMs(clock, activeMs),
+        "pel-count": group.pendingCount(number),
+        pending: listPending(clock, group, limit, number),
+      }),
     ),
   });
-}
-
-/** The short lists of many consumers share a chunk. */
-function* consumersInChunks(
-  clock: ClockOffset,
-  pages: GroupPages,
-  limit: number,
-): ReadSteps<Reply> {
-  const reply = new BulkStrings("array");
-  yield* pages.consumers(
-    (group, consumer) => {
-      const count = group.pendingCount(consumer.number);
-      const isShort = Math.min(count, limit) <= shortListMax;
-      return {
-        consumer,
-        count,
-        rows: isShort ? listPending(clock, group, limit, consumer.number) : null,
-      };
-    },
-    ({ consumer, count, rows }) => {
-      const facts = fullConsumer(clock, consumer, count, rows);
-      if (rows !== null) {
-        return appendReply(reply, facts);
-      }
-      // The list stands last.
-      reply.beginMap(facts.items.length);
-      facts.items.slice(0, -1).forEach((item) => appendReply(reply, item));
-      reply.beginArray(Math.min(count, limit));
-      return addInChunks(clock, reply, pages, limit, consumer.number);
-    },
-  );
-  return reply;
 }
 
 /** How many entries FULL shows; undefined without it. */
@@ -202,7 +119,7 @@ function parseFull(args: Args): number | undefined {
   return count < 0 ? shownDefault : count === 0 ? Number.MAX_SAFE_INTEGER : count;
 }
 
-function streamFacts(context: CommandContext, stream: Stream, args: Args): Reply {
+function* streamFacts(context: CommandContext, stream: Stream, args: Args): Reading {
   const { entries, groups } = stream;
   const shown = parseFull(args);
   const { lastId, maxDeletedId, added } = entries.state;
@@ -230,48 +147,9 @@ function streamFacts(context: CommandContext, stream: Stream, args: Args): Reply
     });
   }
   const lagOf = lagsIn(entries);
-  const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
-  const all = groups.all();
-  const { deferring, keySpace: clock } = context;
-  const rowCount = deferring === undefined ? 0 : shownRowCount(all, shown);
-  if (deferring === undefined || rowCount <= deferring.elementsAtOnceMax) {
-    const full = all.map((group) => fullGroup(clock, group, lagOf, shown));
-    return filledBy(context, visits, mapReplyOf({ ...common, entries: reply, groups: full }));
-  }
-  const facts = all.map((group) => groupFacts(group, lagOf));
-  return deferring.defer({
-    elementCount: visits.reduce((sum, visit) => sum + visit.elementCount, rowCount),
-    *chunks(snapshot) {
-      for (const visit of visits) {
-        yield* visit.inSteps(snapshot.pinned);
-      }
-      const full: Reply[] = [];
-      for (const group of facts) {
-        const pages = new GroupPages(deferring, snapshot, args[1] as Uint8Array, group.name);
-        const pending = new BulkStrings("array");
-        yield* addInChunks(clock, pending, pages, shown);
-        full.push(
-          mapReplyOf({
-            ...group,
-            pending,
-            consumers: yield* consumersInChunks(clock, pages, shown),
-          }),
-        );
-      }
-      return mapReplyOf({ ...common, entries: reply, groups: full });
-    },
-  });
-}
-
-/** The consumers, and the pending entries that stand in their lists at most. */
-function shownRowCount(groups: readonly StreamGroup[], limit: number): number {
-  return groups.reduce(
-    (sum, group) =>
-      sum +
-      group.consumerCount +
-      Math.min(group.pendingCount(), limit * Math.max(1, group.consumerCount)),
-    0,
-  );
+  const full = groups.all().map((group) => fullGroup(context.keySpace, group, lagOf, shown));
+  const { reply } = yield* listEntries(context, entries, 0n, streamIdMax, shown, false);
+  return mapReplyOf({ ...common, entries: reply, groups: full });
 }
 
 function onStream(
@@ -298,7 +176,7 @@ export const infoCommand: Command = defineContainer(
       doc: "Show the consumers of a group.",
       execute: onStream((context, stream, args) => {
         const [, key, name] = args as [Uint8Array, Uint8Array, Uint8Array];
-        return consumersOf(context, key, groupIn(stream, key, name));
+        return consumersOf(context, groupIn(stream, key, name));
       }),
     },
     {
@@ -313,7 +191,9 @@ export const infoCommand: Command = defineContainer(
       arity: -3,
       usage: "<key> [FULL [COUNT <count>]]",
       doc: "Show what a stream is.",
-      execute: onStream(streamFacts),
+      execute: onStream((context, stream, args) =>
+        replyOf(context, streamFacts(context, stream, args)),
+      ),
     },
   ],
 );

@@ -9,16 +9,10 @@ import {
   type StreamGroup,
   type StreamId,
 } from "../../../../state/keyspace/index.ts";
-import type { ReadSteps } from "../../../../state/records/contract.ts";
-import { appendReply } from "../../resp/append-reply.ts";
-import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
 import { type Args, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
-import { orderOf } from "../collections/merge-sort.ts";
-import { forEachInChunks } from "../long-reads.ts";
 import { groupOf, idReply, parseStreamBound } from "./access.ts";
-import { GroupPages, type PendingRange } from "./group-pages.ts";
 
 /** Undefined for one that has nothing pending. */
 function shareOf(group: StreamGroup, { name, number }: Consumer): Reply | undefined {
@@ -26,33 +20,15 @@ function shareOf(group: StreamGroup, { name, number }: Consumer): Reply | undefi
   return pending === 0 ? undefined : [name, utf8(String(pending))];
 }
 
-function summary(
-  { database, deferring }: CommandContext,
-  key: Uint8Array,
-  name: Uint8Array,
-): Reply {
+function summary({ database }: CommandContext, key: Uint8Array, name: Uint8Array): Reply {
   const group = groupOf(database, key, name);
   const count = group.pendingCount();
   if (count === 0) {
     return [0, null, null, nullArray];
   }
   const edges = [false, true].map((isLast) => idReply(group.edgeOfPending(isLast) as StreamId));
-  if (deferring === undefined || group.consumerCount <= deferring.elementsAtOnceMax) {
-    const shares = group.consumers().map((consumer) => shareOf(group, consumer));
-    return [count, ...edges, shares.filter((share) => share !== undefined)];
-  }
-  return deferring.defer({
-    elementCount: group.consumerCount,
-    *chunks(snapshot) {
-      const shares = new BulkStrings("array");
-      yield* new GroupPages(deferring, snapshot, key, name).consumers(shareOf, (share) => {
-        if (share !== undefined) {
-          appendReply(shares, share);
-        }
-      });
-      return [count, ...edges, shares];
-    },
-  });
+  const shares = group.consumers().map((consumer) => shareOf(group, consumer));
+  return [count, ...edges, shares.filter((share) => share !== undefined)];
 }
 
 interface PendingQuery {
@@ -85,7 +61,9 @@ function parseQuery(options: Args): PendingQuery {
 }
 
 /** A query with what it names. */
-interface Search extends Omit<PendingQuery, "consumer">, PendingRange {
+interface Search extends Omit<PendingQuery, "consumer"> {
+  /** Its number; undefined for all. */
+  readonly consumer: number | undefined;
   readonly nowMs: number;
   /** How many are idle, if it is shorter to go through these than through the range of ids. */
   readonly idleCount: number | undefined;
@@ -117,23 +95,15 @@ function rowOf(entry: PendingEntry, owner: Uint8Array, nowMs: number): Reply {
   return [idReply(entry.id), owner, idleMs, deliveriesOf(entry)];
 }
 
-/** Undefined if it would look at more than `lookedAtMax` entries. */
-function listAtOnce(group: StreamGroup, search: Search, lookedAtMax: number): Reply | undefined {
+function list(group: StreamGroup, search: Search): Reply {
   const { first, last, consumer, idleCount, nowMs } = search;
-  if (idleCount !== undefined && idleCount > lookedAtMax) {
-    return undefined;
-  }
   const candidates =
     idleCount === undefined
       ? group.walkPending(first, consumer, last)
       : group.listIdle(nowMs - search.idleMsMin).sort(byId);
   const names = new Map<number, Uint8Array>();
   const rows: Reply[] = [];
-  let lookedAt = 0;
   for (const entry of candidates) {
-    if (++lookedAt > lookedAtMax) {
-      return undefined;
-    }
     if (isWanted(search, entry)) {
       const owner = names.get(entry.consumer) ?? group.nameOfConsumer(entry.consumer);
       names.set(entry.consumer, owner);
@@ -145,37 +115,8 @@ function listAtOnce(group: StreamGroup, search: Search, lookedAtMax: number): Re
   return rows;
 }
 
-function* listInChunks(pages: GroupPages, search: Search): ReadSteps<Reply> {
-  const { count, nowMs } = search;
-  const reply = new BulkStrings("array");
-  if (search.idleCount === undefined) {
-    yield* pages.byId(search, (entry, owner) => {
-      if (isWanted(search, entry)) {
-        appendReply(reply, rowOf(entry, owner, nowMs));
-      }
-      return reply.count === count;
-    });
-    return reply;
-  }
-  const found: PendingEntry[] = [];
-  const names = new Map<number, Uint8Array>();
-  yield* pages.idle(nowMs - search.idleMsMin, (entry, owner) => {
-    if (isWanted(search, entry)) {
-      found.push(entry);
-      names.set(entry.consumer, owner);
-    }
-  });
-  const entryAt = (index: number): PendingEntry => found[index] as PendingEntry;
-  const order = yield* orderOf(found.length, (a, b) => byId(entryAt(a), entryAt(b)), count);
-  yield* forEachInChunks(order.length, (at) => {
-    const entry = entryAt(order[at] as number);
-    appendReply(reply, rowOf(entry, names.get(entry.consumer) as Uint8Array, nowMs));
-  });
-  return reply;
-}
-
 export function xpending(context: CommandContext, args: Args): Reply {
-  const { database, deferring, nowMs } = context;
+  const { database, nowMs } = context;
   const [key, name, ...options] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   if (options.length > 0 && (options.length < 3 || options.length > 6)) {
     throw new ErrorReply(syntaxError);
@@ -190,15 +131,5 @@ export function xpending(context: CommandContext, args: Args): Reply {
     return [];
   }
   const idleCount = idleCountOf(group, query, nowMs);
-  const search = { ...query, consumer: consumer?.number, nowMs, idleCount };
-  if (deferring === undefined) {
-    return listAtOnce(group, search, Number.POSITIVE_INFINITY) as Reply;
-  }
-  return (
-    listAtOnce(group, search, deferring.elementsAtOnceMax) ??
-    deferring.defer({
-      elementCount: idleCount ?? group.pendingCount(search.consumer),
-      chunks: (snapshot) => listInChunks(new GroupPages(deferring, snapshot, key, name), search),
-    })
-  );
+  return list(group, { ...query, consumer: consumer?.number, nowMs, idleCount });
 }

@@ -21,8 +21,8 @@ import {
   parseStreamBound,
   parseStreamId,
   streamOf,
+  withCount,
 } from "./access.ts";
-import { deliverFewer } from "./chunked.ts";
 import { xpending } from "./pending-list.ts";
 import { seenConsumer } from "./read.ts";
 
@@ -266,9 +266,9 @@ export const pendingCommands: readonly Command[] = defineCommands("stream", [
     keys: "RW delete",
     tips: ["nondeterministic_output"],
     cost: countOption,
-    inChunks(args, chunkMax) {
+    withFewer(args, countMax) {
       const { count } = parseAutomaticOptions(args.slice(5));
-      return deliverFewer("xautoclaim", args, args.length, Math.min(count / 2, chunkMax));
+      return withCount(args, args.length, Math.min(count / 2, countMax));
     },
     execute: xautoclaim,
   },

@@ -10,30 +10,21 @@ import {
   type StreamGroup,
   type StreamId,
   streamIdMax,
-  type Visit,
 } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, KeyedReply, MapReply, nullArray, type Reply } from "../../resp/reply.ts";
 import { type Args, latin1, noSuchKey, optionOf } from "../arguments/arguments.ts";
 import {
-  type Calls,
   type Command,
   type CommandContext,
   countOption,
   defineCommands,
+  type Reading,
   type Wait,
 } from "../command.ts";
 import { keysAfter } from "../key-specs.ts";
-import { filledBy } from "../long-reads.ts";
+import { replyOf } from "../long-reads.ts";
 import { Release02ReadCounter } from "../release-0-2/entries-read.ts";
-import {
-  entryReply,
-  idReply,
-  type ListedEntries,
-  listEntries,
-  parseStreamId,
-  streamOf,
-} from "./access.ts";
-import { deliverFewer } from "./chunked.ts";
+import { entryReply, idReply, listEntries, parseStreamId, streamOf, withCount } from "./access.ts";
 import { ReadBudget } from "./read-budget.ts";
 import { limitOf, parseStreamRead, type StreamRead } from "./read-options.ts";
 import { ReadCounter } from "./lag.ts";
@@ -75,7 +66,7 @@ function budgetOf(read: StreamRead): ReadBudget {
   return new ReadBudget(limitOf(read), read.totalCountMax, read.totalBytesMax);
 }
 
-function xread(context: CommandContext, args: Args): Reply {
+function* xread(context: CommandContext, args: Args): Reading {
   const { database } = context;
   const read = parseStreamRead(args, false);
   const parts = read.keys.map((key, at) => {
@@ -83,34 +74,32 @@ function xread(context: CommandContext, args: Args): Reply {
     return { key, entries, known: knownId(entries, read.ids[at] as Uint8Array) };
   });
   const items: Reply[] = [];
-  const visits: Visit[] = [];
   const budget = budgetOf(read);
   for (const { key, entries, known } of parts) {
     if (budget.isSpent) {
       break;
     }
-    const found = listWithin(context, budget, entries, known, budget.beginStream(key));
+    const found = yield* listWithin(context, budget, entries, known, budget.beginStream(key));
     if (found.count > 0) {
       budget.endStream(found.count);
       items.push(key, found.reply);
-      visits.push(...found.visits);
     }
   }
-  return filledBy(context, visits, keyedReply(items));
+  return keyedReply(items);
 }
 
-function listWithin(
+function* listWithin(
   context: CommandContext,
   budget: ReadBudget,
   entries: StreamEntries,
   known: StreamId,
   limit: number,
-): ListedEntries {
+): ReturnType<typeof listEntries> {
   if (budget.isSized) {
     const reply = budget.take(entries, known, limit, entryReply).map(entryReply);
-    return { reply, count: reply.length, visits: [] };
+    return { reply, count: reply.length };
   }
-  const found = listEntries(context, entries, known + 1n, streamIdMax, limit, false);
+  const found = yield* listEntries(context, entries, known + 1n, streamIdMax, limit, false);
   budget.count(found.count);
   return found;
 }
@@ -254,12 +243,12 @@ function deliver(
   { entries, group, Counter }: GroupPart,
   { consumer, budget, limit, nowMs }: DeliveryRequest,
   isAcknowledged: boolean,
-  replyOf: (entry: StreamEntry) => Reply,
+  rowOf: (entry: StreamEntry) => Reply,
 ): Reply[] {
   if (!isAcknowledged && !budget.isSized) {
     new GroupCosts(group).expectDeliveries(limit);
   }
-  const found = budget.take(entries, group.position.lastId, limit, replyOf);
+  const found = budget.take(entries, group.position.lastId, limit, rowOf);
   if (found.length === 0) {
     return [];
   }
@@ -273,7 +262,7 @@ function deliver(
     }
     group.updateConsumer({ ...consumer, activeMs: nowMs });
   }
-  return found.map(replyOf);
+  return found.map(rowOf);
 }
 
 /** How a command with BLOCK waits; not for what a consumer got before. Throws ErrorReply. */
@@ -373,12 +362,12 @@ function findKeys(args: Args): Args {
 /** An entry that becomes pending costs as much as so many that are only read. */
 const readsPerPending = 8;
 
-function readFewer(args: Args, chunkMax: number): Calls<Reply> {
+function readFewer(args: Args, countMax: number): Args {
   const read = parseStreamRead(args, true);
   const { keys, isAcknowledged } = read;
-  const most = (chunkMax * (isAcknowledged ? readsPerPending : 1)) / keys.length;
+  const most = (countMax * (isAcknowledged ? readsPerPending : 1)) / keys.length;
   const streamsAt = args.length - 2 * keys.length - 1;
-  return deliverFewer("xreadgroup", args, streamsAt, Math.min(limitOf(read) / 2, most));
+  return withCount(args, streamsAt, Math.min(limitOf(read) / 2, most));
 }
 
 export const readCommands: readonly Command[] = defineCommands("stream", [
@@ -389,7 +378,7 @@ export const readCommands: readonly Command[] = defineCommands("stream", [
     keys: [keysAfter("STREAMS", 1, "half", "RO access")],
     findKeys,
     waits: waits(false),
-    execute: xread,
+    execute: (context, args) => replyOf(context, xread(context, args)),
   },
   {
     name: "xreadgroup",
@@ -398,7 +387,7 @@ export const readCommands: readonly Command[] = defineCommands("stream", [
     keys: [keysAfter("STREAMS", 4, "half", "RO access")],
     findKeys,
     cost: countOption,
-    inChunks: readFewer,
+    withFewer: readFewer,
     waits: waits(true),
     execute: xreadgroup,
   },

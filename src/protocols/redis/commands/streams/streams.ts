@@ -20,8 +20,8 @@ import {
   parseCount,
   syntaxError,
 } from "../arguments/arguments.ts";
-import { type Command, type CommandContext, defineCommands } from "../command.ts";
-import { filledBy } from "../long-reads.ts";
+import { type Command, type CommandContext, defineCommands, type Reading } from "../command.ts";
+import { replyOf } from "../long-reads.ts";
 import {
   idReply,
   listEntries,
@@ -30,7 +30,6 @@ import {
   type Stream,
   streamOf,
 } from "./access.ts";
-import { xtrimInChunks } from "./chunked.ts";
 import { type Idempotency, messageOf, parseIdempotency } from "./idempotency.ts";
 import { parseTrimming, type Trimming, TrimmingParser, trimStream } from "./trimming.ts";
 
@@ -181,28 +180,25 @@ function parseRangeCount(options: Args): number | undefined {
   return count;
 }
 
-function range(isReverse: boolean) {
-  return (context: CommandContext, args: Args): Reply => {
-    const [key, one, other, ...options] = args as [
-      Uint8Array,
-      Uint8Array,
-      Uint8Array,
-      ...Uint8Array[],
-    ];
-    const first = parseStreamBound(isReverse ? other : one, false);
-    const last = parseStreamBound(isReverse ? one : other, true);
-    const count = parseRangeCount(options);
-    const { entries } = streamOf(context.database, key);
-    if (!entries.exists) {
-      return [];
-    }
-    if (count === 0) {
-      return nullArray;
-    }
-    const limit = count ?? Number.MAX_SAFE_INTEGER;
-    const { visits, reply } = listEntries(context, entries, first, last, limit, isReverse);
-    return filledBy(context, visits, reply);
-  };
+function* range(context: CommandContext, args: Args, isReverse: boolean): Reading {
+  const [key, one, other, ...options] = args as [
+    Uint8Array,
+    Uint8Array,
+    Uint8Array,
+    ...Uint8Array[],
+  ];
+  const first = parseStreamBound(isReverse ? other : one, false);
+  const last = parseStreamBound(isReverse ? one : other, true);
+  const count = parseRangeCount(options);
+  const { entries } = streamOf(context.database, key);
+  if (!entries.exists) {
+    return [];
+  }
+  if (count === 0) {
+    return nullArray;
+  }
+  const limit = count ?? Number.MAX_SAFE_INTEGER;
+  return (yield* listEntries(context, entries, first, last, limit, isReverse)).reply;
 }
 
 function xdel({ database, notify }: CommandContext, [key, ...names]: Args): Reply {
@@ -288,13 +284,22 @@ export const streamCommands: readonly Command[] = defineCommands("stream", [
     flags: ["write"],
     keys: "RW delete",
     tips: ["nondeterministic_output"],
-    inChunks: xtrimInChunks,
     execute: xtrim,
   },
   { name: "xdel", arity: -3, flags: ["write", "fast"], keys: "RW delete", execute: xdel },
   { name: "xsetid", arity: -3, flags: ["write", "denyoom", "fast"], execute: xsetid },
-  { name: "xrange", arity: -4, flags: ["readonly"], execute: range(false) },
-  { name: "xrevrange", arity: -4, flags: ["readonly"], execute: range(true) },
+  {
+    name: "xrange",
+    arity: -4,
+    flags: ["readonly"],
+    execute: (context, args) => replyOf(context, range(context, args, false)),
+  },
+  {
+    name: "xrevrange",
+    arity: -4,
+    flags: ["readonly"],
+    execute: (context, args) => replyOf(context, range(context, args, true)),
+  },
   {
     name: "xlen",
     arity: 2,

@@ -26,7 +26,6 @@ import {
 } from "../command.ts";
 import { keysAt } from "../key-specs.ts";
 import { stringBytesMax } from "../limits.ts";
-import { inArgumentChunks } from "../long-reads.ts";
 import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
 
 const tooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
@@ -376,7 +375,7 @@ export const stringCommands: readonly Command[] = defineCommands("string", [
     flags: ["readonly", "fast"],
     keys: [keysAt(1, -1, "RO access")],
     tips: ["request_policy:multi_shard"],
-    execute: inArgumentChunks("mget", 0, mget),
+    execute: mget,
   },
   {
     name: "mset",

@@ -2,7 +2,7 @@
 // the same bits on all processors.
 
 import { ByteWriter } from "../../../../base/index.ts";
-import { heapBytesMax } from "../lua-heap.ts";
+import { textBytesMax } from "../lua-heap.ts";
 import { LuaLimitError } from "../lua-error.ts";
 
 /** By their sizes: the bits of 0/0 on x86-64. ARM makes it without the sign. */
@@ -18,7 +18,7 @@ export class ByteOutput extends ByteWriter {
   }
 
   protected override extend(count: number): number {
-    if (this.length + count > heapBytesMax) {
+    if (this.length + count > textBytesMax) {
       throw new LuaLimitError("resulting string too large");
     }
     return super.extend(count);

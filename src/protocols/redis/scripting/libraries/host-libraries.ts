@@ -8,7 +8,7 @@ import { type JsonSettings, jsonSettings } from "./json-encoder.ts";
 import { jsonLibrary } from "./json-library.ts";
 import { charged } from "./library-costs.ts";
 import { integerArgument, optionalInteger } from "../lua-arguments.ts";
-import { heapBytesMax } from "../lua-heap.ts";
+import { textBytesMax } from "../lua-heap.ts";
 import type { HostFunction, LuaState } from "../lua-state.ts";
 import { pack, unpack, unpackSome } from "./message-pack.ts";
 import { mathFunctions, raise, redisLibrary, type Run } from "./redis-library.ts";
@@ -84,7 +84,7 @@ export function pushHost(lua: LuaState, runOf: () => Run, onSteps: (steps: numbe
   table("struct", () => functions(charged(structLibrary, onSteps)));
   functions(ofRun(mathFunctions));
   functions(ofRun({ register }));
-  table("string", () => functions(stringLibrary(heapBytesMax, onSteps)));
+  table("string", () => functions(stringLibrary(textBytesMax, onSteps)));
   functions({
     charge: (state) => {
       onSteps(state.top === 0 ? stepsPerCall : state.numberAt(1));

@@ -70,7 +70,7 @@ it("serves all that wait when their group is set back", async () => {
   expect(idsIn(await Promise.all(replies)).sort()).toEqual(ids.toSorted());
 });
 
-it("repeats, hands over and drops what a consumer has left pending", async () => {
+it("repeats and hands over what a consumer has left pending", async () => {
   const read = "XREADGROUP GROUP left c COUNT 3000 STREAMS x >";
   const client = await clientOf(1, "XGROUP CREATE x left 0", read, read);
   // A delivery at the time of the last one costs less.
@@ -81,7 +81,10 @@ it("repeats, hands over and drops what a consumer has left pending", async () =>
   expect(idsIn(history)).toEqual(ids.slice(0, 4_000));
   const [cursor, ...claimed] = idsIn(await client.send("XAUTOCLAIM x left d 0 0 COUNT 1000000"));
   expect([cursor, claimed]).toEqual([ids[claimed.length], ids.slice(0, claimed.length)]);
-  expect(await client.send("XGROUP DELCONSUMER x left c")).toBe(backlog - claimed.length);
+  // It is atomic, so too much is refused.
+  expect(await client.send("XGROUP DELCONSUMER x left c")).toMatch(/^ERR too many elements/);
+  expect(await client.send("XGROUP DELCONSUMER x left d")).toBe(claimed.length);
+  expect(await client.send("XPENDING x left")).toContain(backlog - claimed.length);
 });
 
 it("refuses in a transaction, and delivers nothing", async () => {

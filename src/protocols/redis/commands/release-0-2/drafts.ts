@@ -1,6 +1,6 @@
-// Internal commands that store a result which is too large for one log entry. It is written in
-// parts to a staging key, which no client can see, and that then replaces the target atomically
-// (docs/decisions/large-commands.md). The log calls a staging key a draft.
+// The commands by which a member of release 0.2 stores a result that is too large for one entry. It
+// is written in parts to a staging key, which no client can see, and that then replaces the target.
+// Nothing else proposes them.
 //
 // DRAFTADD and DRAFTSTORE begin with the same arguments: the target, its database, the version that
 // it had when the result was read, and the name of the staging key.
@@ -9,39 +9,30 @@ import { concatBytes, emptyBytes, utf8 } from "../../../../base/index.ts";
 import { dataTypes, transientDatabase } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { type Args, latin1, parseCount, syntaxError } from "../arguments/arguments.ts";
-import {
-  type Command,
-  type CommandContext,
-  defineCommand,
-  type EventClass,
-  type StoredResult,
-} from "../command.ts";
-import { databaseIndexOf, rangeIn } from "./keys.ts";
+import { type Command, type CommandContext, defineCommands, type EventClass } from "../command.ts";
+import { databaseIndexOf, rangeIn } from "../keys/keys.ts";
 
-export const targetChanged: ErrorReply = new ErrorReply(
+const targetChanged: ErrorReply = new ErrorReply(
   "TRYAGAIN the destination was changed while its large new value was made, so that was not stored",
 );
-export const stagingKeyExpired: ErrorReply = new ErrorReply(
+const stagingKeyExpired: ErrorReply = new ErrorReply(
   "TRYAGAIN storing a large value was interrupted for too long, and nothing was changed",
 );
 
 /** A staging key expires after so long without a further part, as when its member has failed. */
-export const stagingTtlMs = 60_000;
+const stagingTtlMs = 60_000;
 
 const stagingPrefix = utf8("draft ");
 
 /** Changes with the target, and when its database or the selected one is emptied or swapped. */
-export function versionOf(
-  context: CommandContext,
-  { target, targetIndex }: Pick<StoredResult, "target" | "targetIndex">,
-): string {
+function versionOf(context: CommandContext, target: Uint8Array, targetIndex: number): string {
   const database = context.keySpace.database(targetIndex);
   // Commands before this one in its entry may have changed the target.
   database.flush();
   return `${context.database.space}.${database.space}.${database.revisionOf(target)}`;
 }
 
-export function stagingKeyOf(name: Uint8Array): Uint8Array {
+function stagingKeyOf(name: Uint8Array): Uint8Array {
   return concatBytes([stagingPrefix, name]);
 }
 
@@ -49,7 +40,7 @@ export function stagingKeyOf(name: Uint8Array): Uint8Array {
 function open(context: CommandContext, args: Args) {
   const [target, index, version, name] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
   const targetIndex = databaseIndexOf(index);
-  if (versionOf(context, { target, targetIndex }) !== latin1(version)) {
+  if (versionOf(context, target, targetIndex) !== latin1(version)) {
     throw targetChanged;
   }
   const database = context.keySpace.database(targetIndex);
@@ -77,8 +68,8 @@ function add(context: CommandContext, args: Args): Reply {
 }
 
 /**
- * Further arguments: the number of parts, the class and name of the event, and what a `Copied` has.
- * Without parts the target is deleted.
+ * Further arguments: the number of parts, the class and name of the event, the deadline, and the
+ * due time and counter of the collection. Without parts the target is deleted.
  */
 function store(context: CommandContext, args: Args): Reply {
   const { target, targetIndex, database, staging, key } = open(context, args);
@@ -109,28 +100,16 @@ const onTarget = {
   rangesOf: (_: number, [target = emptyBytes, index]: Args) => rangeIn(index, target),
 } as const;
 
-export const addToStagingKeyCommand: Command = defineCommand("generic", {
-  name: "draftadd",
-  arity: -9,
-  flags: ["write", "denyoom"],
-  ...onTarget,
-  execute: add,
-});
-
-export const storeStagingKeyCommand: Command = defineCommand("generic", {
-  name: "draftstore",
-  arity: 11,
-  flags: ["write"],
-  ...onTarget,
-  execute: store,
-});
-
-export const dropStagingKeyCommand: Command = defineCommand("generic", {
-  name: "draftdrop",
-  arity: 2,
-  flags: ["write"],
-  traits: ["internal", "notPaused"],
-  keys: [],
-  execute: ({ keySpace }, [name]) =>
-    keySpace.database(transientDatabase).delete(stagingKeyOf(name as Uint8Array)) ? 1 : 0,
-});
+export const draftCommands: readonly Command[] = defineCommands("generic", [
+  { name: "draftadd", arity: -9, flags: ["write", "denyoom"], ...onTarget, execute: add },
+  { name: "draftstore", arity: 11, flags: ["write"], ...onTarget, execute: store },
+  {
+    name: "draftdrop",
+    arity: 2,
+    flags: ["write"],
+    traits: ["internal", "notPaused"],
+    keys: [],
+    execute: ({ keySpace }, [name]) =>
+      keySpace.database(transientDatabase).delete(stagingKeyOf(name as Uint8Array)) ? 1 : 0,
+  },
+]);

@@ -1,6 +1,6 @@
-// A sorted set to all of whose scores clients add one, by a ZUNIONSTORE into itself: in one entry,
-// or in chunks like a large result. Two further sources cancel each other at every moment, and are
-// rewritten meanwhile. So the scores are always equal, and count the additions.
+// A sorted set to all of whose scores clients add one, by a ZUNIONSTORE into itself. Two further
+// sources cancel each other at every moment, and are rewritten meanwhile. So the scores are always
+// equal, and count the additions, also where they are read in steps.
 
 import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Marks } from "../marks.ts";
@@ -12,13 +12,10 @@ import type { SimulatedClient } from "./simulated-client.ts";
 /** Too many bytes for one record. */
 const members = Array.from({ length: 12 }, (_, at) => `m${at}`.padEnd(200, "."));
 
-/** A second addition follows within this, so it often falls between the chunks of the first. */
-const racingMsMax = 40;
-
 const addition = ["ZUNIONSTORE", "total", "4", "total", "ones", "plus", "minus"] as const;
 const reading = "ZRANGE total 0 -1 WITHSCORES";
 
-export class LargeResults {
+export class Unions {
   readonly #marks: Marks;
   readonly #additions: Call[] = [];
   readonly #reads: CounterCall[] = [];
@@ -32,17 +29,12 @@ export class LargeResults {
     const chance = this.#hasSources ? client.rng.below(8) : 0;
     if (chance < 2) {
       await this.#rewriteSources(client);
-    } else if (chance < 4) {
+    } else if (chance < 5) {
       const { call, done } = client.run(0, reading);
       await done;
       this.#noteRead(call);
     } else {
-      const added = this.#add(client, true);
-      if (chance < 6) {
-        await client.pause(client.rng.below(racingMsMax));
-        await this.#add(client, false);
-      }
-      await added;
+      await this.#add(client);
     }
   }
 
@@ -56,15 +48,13 @@ export class LargeResults {
     this.#hasSources ||= call.isAnswered;
   }
 
-  async #add(client: SimulatedClient, isInSteps: boolean): Promise<void> {
-    const { call, done } = isInSteps
-      ? client.sendInSteps(0, addition, { missed: /^TRYAGAIN/ })
-      : client.send(0, addition);
+  async #add(client: SimulatedClient): Promise<void> {
+    const { call, done } = client.send(0, addition);
     this.#additions.push(call);
     await done;
     if (call.isAnswered) {
       demand(call.replies?.[0] === members.length, () => `a union of ${String(call.replies)}`);
-      this.#marks.count("redis result stored in steps", isInSteps ? 1 : 0);
+      this.#marks.hit("redis union stored");
     }
   }
 
