@@ -83,7 +83,7 @@ describe("defaults", () => {
       memoryBudgetBytes: defaultMemoryBudgetBytes(),
       txnOpsMax: 128,
       requestSizeBytesMax: 1_572_864,
-      operationSizeBytesMax: 10_551_296,
+      operationSizeBytesMax: 62_980_096,
       concurrentStreamsMax: 1_024,
       extraStreamsMax: 100_000,
       keepAliveMinTimeMs: 5000,

@@ -6,7 +6,7 @@ import { commandFieldOf, encodeRawCommand, OperationCall, setTaken } from "../..
 import type { CommandEnvelope, RawCommand } from "../../wire/index.ts";
 import type { CommandKind } from "./command.ts";
 import { commands } from "./commands.ts";
-import { transactInParts, tryOnData } from "./data-operation.ts";
+import { recordsMaxOf, transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
 import { checkLevelIsKnown } from "./feature-level.ts";
 import type { Operation } from "./operation.ts";
@@ -75,7 +75,7 @@ function definitionOf(operation: Operation): CommandDefinition<unknown> {
       };
       const { value, next } = transactInParts(
         data,
-        features.value,
+        recordsMaxOf(operation, features.value),
         (transaction, parts) => operation.execute(transaction, request, parts, context),
         (failure) => operation.failed(request, failure, part),
         sink,

@@ -25,6 +25,7 @@ import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, DryRun } from "./definition.ts";
 import type { DataTransaction, OperationParts } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
+import { usualRecordsMax } from "./guarded-transaction.ts";
 
 /** The date may be off by this much. Each correction changes what EXPIRETIME answers. */
 const dateToleranceMs = 100;
@@ -120,7 +121,7 @@ export function maintainData(
   const { sweep, bytesLeft } = maintenanceRulesAt(features.value);
   const { value } = transactInParts(
     data,
-    features.value,
+    usualRecordsMax,
     (transaction, parts) => {
       const clock = advanceClock(transaction, request, features.value);
       const keySpace = new KeySpace(transaction, transaction);

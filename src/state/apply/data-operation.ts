@@ -15,7 +15,7 @@ import type { DataStore } from "../records/contract.ts";
 import { MissingRecords } from "../paging/index.ts";
 import { Abort, TooMuchWork } from "../keyspace/index.ts";
 import type { CommitSink } from "./command.ts";
-import { GuardedTransaction, recordsMaxAt } from "./guarded-transaction.ts";
+import { GuardedTransaction, usualRecordsMax } from "./guarded-transaction.ts";
 import type { Operation, DataTransaction, Failure, OperationParts } from "./operation.ts";
 
 /** Parts that may fail. Each costs another execution, so with one more everything fails. */
@@ -122,7 +122,7 @@ interface Transacted<Value> {
  */
 export function transactInParts<Value>(
   data: Pick<DataStore, "transact">,
-  featureLevel: number,
+  recordsMax: number,
   body: (transaction: DataTransaction, parts: OperationParts) => Value,
   failed: (failure: Failure) => Value,
   sink: Pick<CommitSink, "fault" | "onWork">,
@@ -133,7 +133,7 @@ export function transactInParts<Value>(
   for (;;) {
     let parts: Parts | undefined;
     const run = (transaction: DataTransaction): Value => {
-      const guard = new GuardedTransaction(transaction, recordsMaxAt(featureLevel), sink.onWork);
+      const guard = new GuardedTransaction(transaction, recordsMax, sink.onWork);
       parts = new Parts(guard, failures, first);
       let value: Value;
       try {
@@ -173,6 +173,10 @@ export function transactInParts<Value>(
   }
 }
 
+export function recordsMaxOf(operation: Operation, featureLevel: number): number {
+  return operation.recordsMaxAt?.(featureLevel) ?? usualRecordsMax;
+}
+
 /** Executes it on a transaction that writes nothing. */
 export function tryOnData(
   operation: Operation,
@@ -180,7 +184,7 @@ export function tryOnData(
   request: unknown,
   first = 0,
 ): void {
-  const guard = new GuardedTransaction(dryRun, recordsMaxAt(newestFeatureLevel));
+  const guard = new GuardedTransaction(dryRun, recordsMaxOf(operation, newestFeatureLevel));
   const parts = new Parts(guard, noFailures, first);
   operation.execute(guard, request, parts, { featureLevel: newestFeatureLevel, clockAgeMs: 0 });
 }

@@ -1,7 +1,6 @@
 // The transaction that operations on the data store get. It remembers what the store has thrown,
 // and bounds what one part of an operation may do: until it ends, the member does nothing else.
 
-import { release03Level } from "../../base/index.ts";
 import type {
   Presence,
   ReadAhead,
@@ -13,12 +12,8 @@ import type {
 import { TooMuchWork } from "../keyspace/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
-/**
- * Records that one part of an operation may read: some ten seconds.
- * @limit redis: Records that a write or script reads; a change counts twice. It is rolled back.
- */
-const readRecordsMax = 20_000_000;
-const release02RecordsMax = 600_000;
+/** Records that one part of an operation may read, unless it has its own limit: about a second. */
+export const usualRecordsMax = 600_000;
 /** And several parts together, before it yields: a millisecond or two. */
 const togetherRecordsMax = 2_000;
 /** And in one entry of the log, before other entries are applied: some twenty milliseconds. */
@@ -31,14 +26,10 @@ const readsPerWrite = 2;
  */
 const readAheadBytesMax = 450_000_000;
 
-export function recordsMaxAt(featureLevel: number): number {
-  return featureLevel < release03Level ? release02RecordsMax : readRecordsMax;
-}
-
 export class GuardedTransaction implements DataTransaction {
   readonly onWork: DataTransaction["onWork"];
   readonly #inner: DataTransaction;
-  readonly #recordsMax: number;
+  readonly recordsMax: number;
   #allowed: number;
   #left: number;
   /** Of the parts before this one. */
@@ -48,7 +39,7 @@ export class GuardedTransaction implements DataTransaction {
   #readAhead: ReadAhead | undefined;
 
   constructor(inner: DataTransaction, recordsMax: number, onWork = inner.onWork) {
-    this.#recordsMax = this.#allowed = this.#left = recordsMax;
+    this.recordsMax = this.#allowed = this.#left = recordsMax;
     this.onWork = onWork;
     this.#inner = inner;
   }
@@ -73,9 +64,9 @@ export class GuardedTransaction implements DataTransaction {
    */
   beginPart(isBrief = false): boolean {
     this.#spent += this.#allowed - this.#left;
-    this.#allowed = isBrief ? entryRecordsMax : this.#recordsMax;
+    this.#allowed = isBrief ? entryRecordsMax : this.recordsMax;
     this.#left = this.#allowed;
-    return this.#spent < this.#recordsMax / 2;
+    return this.#spent < this.recordsMax / 2;
   }
 
   /** Whether it should yield before the next part. */

@@ -83,6 +83,8 @@ export interface Operation<Request = unknown, Value = unknown> {
   readonly name: string;
   /** Of an encoded request, where its protocol has limits of its own; else as configured. */
   readonly sizeBytesMax?: number;
+  /** Records that one of its parts may read, where a change counts twice. */
+  recordsMaxAt?(featureLevel: number): number;
   readonly request: {
     encode(request: Request): Uint8Array;
     /** Throws DecodeError, and nothing else, for bytes that are no such request. */

@@ -15,7 +15,10 @@ import {
 } from "../../../src/state/apply/index.ts";
 import type { CommandKind } from "../../../src/state/apply/command.ts";
 import { transactInParts } from "../../../src/state/apply/data-operation.ts";
-import { GuardedTransaction, recordsMaxAt } from "../../../src/state/apply/guarded-transaction.ts";
+import {
+  GuardedTransaction,
+  usualRecordsMax,
+} from "../../../src/state/apply/guarded-transaction.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import {
   CorruptionError,
@@ -190,7 +193,7 @@ it("does not take what a visitor of rows throws for an error of the store", () =
 
 it("postpones the last parts when those before them take long", () => {
   const world = new World({
-    long: (transaction) => transaction.expendReads?.(recordsMaxAt(newestFeatureLevel) / 2),
+    long: (transaction) => transaction.expendReads?.(usualRecordsMax / 2),
   });
   expect(world.apply("a long b c").value).toEqual(["a", "long", "postponed", "postponed"]);
   expect(world.keys).toEqual(["a", "long"]);
@@ -244,7 +247,7 @@ it("stops also when an operation has caught what the store has thrown", () => {
     }
   };
   const execute = (): unknown =>
-    transactInParts(store as never, newestFeatureLevel, careless, () => "failed", {
+    transactInParts(store as never, usualRecordsMax, careless, () => "failed", {
       fault: () => undefined,
     });
   expect(execute).toThrow(missing);

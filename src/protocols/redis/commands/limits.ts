@@ -55,6 +55,14 @@ export function writeLimitsAt(featureLevel: number): WorkLimits {
   return featureLevel < release03Level ? release02WriteLimits : writeLimits;
 }
 
+/** @limit redis: Records that a write or script reads; a change counts twice. It is rolled back. */
+const recordsMax = 20_000_000;
+const release02RecordsMax = 600_000;
+
+export function recordsMaxAt(featureLevel: number): number {
+  return featureLevel < release03Level ? release02RecordsMax : recordsMax;
+}
+
 /** Of a command that only reads, and so keeps no other member busy. */
 export const readLimits: WorkLimits = { ...writeLimits, byteSteps: stepsMax };
 /** Beyond them a transaction that only reads begins no further command. */

@@ -3,11 +3,8 @@
 
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { newestFeatureLevel, release02Level } from "../../../../src/base/index.ts";
-import {
-  GuardedTransaction,
-  recordsMaxAt,
-} from "../../../../src/state/apply/guarded-transaction.ts";
-import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
+import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
+import { recordsMaxAt, tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { postponed } from "../../../../src/protocols/redis/commands/execution/run-commands.ts";
 import {
   startTestCluster,

@@ -5,10 +5,8 @@ import { expect, it, vi } from "vitest";
 import { newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution/execution.ts";
 import { scriptRuntime } from "../../../../src/protocols/redis/operation.ts";
-import {
-  GuardedTransaction,
-  recordsMaxAt,
-} from "../../../../src/state/apply/guarded-transaction.ts";
+import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
+import { recordsMaxAt } from "../../../../src/protocols/redis/commands/limits.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import { KeySpace, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
 import { CommandWorld } from "../support/command-world.ts";

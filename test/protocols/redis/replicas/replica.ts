@@ -9,7 +9,7 @@ import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { maintainData } from "../../../../src/state/apply/data-maintenance.ts";
 import { transactInParts, tryOnData } from "../../../../src/state/apply/data-operation.ts";
-import { recordsMaxAt } from "../../../../src/state/apply/guarded-transaction.ts";
+import { recordsMaxAt } from "../../../../src/protocols/redis/commands/limits.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import { RecordingTransaction, tryOut } from "../../../../src/state/apply/recording-transaction.ts";
 import { Work } from "../../../../src/state/keyspace/index.ts";
@@ -67,7 +67,7 @@ export class Replica {
     const { value } = this.#loading(() =>
       transactInParts(
         this.disk.store,
-        this.level,
+        recordsMaxAt(this.level),
         (transaction, parts) => {
           const [begin, extend] = [parts.begin.bind(parts), parts.extend.bind(parts)];
           const end = parts.end.bind(parts);

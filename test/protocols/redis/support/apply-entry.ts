@@ -8,6 +8,7 @@ import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { transactInParts } from "../../../../src/state/apply/data-operation.ts";
 import type { DataStore } from "../../../../src/state/records/contract.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
+import { recordsMaxAt } from "../../../../src/protocols/redis/commands/limits.ts";
 
 export function apply(
   { store }: { readonly store: DataStore },
@@ -19,7 +20,7 @@ export function apply(
   const context = { featureLevel, clockAgeMs: 0 };
   const { value, next } = transactInParts(
     store,
-    featureLevel,
+    recordsMaxAt(featureLevel),
     (transaction, parts) => operation.execute(transaction, request, parts, context),
     (failure) => operation.failed(request, failure, 0),
     { fault: (error) => expect.unreachable(String(error)) },

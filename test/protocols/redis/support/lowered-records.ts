@@ -1,12 +1,6 @@
 // Lowers the number of records that one command may use, on all members in this process.
 
-import {
-  GuardedTransaction,
-  recordsMaxAt,
-} from "../../../../src/state/apply/guarded-transaction.ts";
-import { newestFeatureLevel } from "../../../../src/base/index.ts";
-
-const readRecordsMax = recordsMaxAt(newestFeatureLevel);
+import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
 
 export interface RecordLimit extends Disposable {
   /** The usual limit holds meanwhile. Only for one member: of several, one might lag behind. */
@@ -20,12 +14,12 @@ export function limitRecords(recordsMax: number): RecordLimit {
   // A spy would keep each transaction in memory.
   prototype.beginPart = function (isBrief) {
     usual.call(this, isBrief);
-    this.expendReads(isBrief === true ? 0 : readRecordsMax - allowed);
+    this.expendReads(isBrief === true ? 0 : Math.max(0, this.recordsMax - allowed));
     return true;
   };
   return {
     async lifted(work) {
-      allowed = readRecordsMax;
+      allowed = Number.POSITIVE_INFINITY;
       try {
         return await work();
       } finally {

@@ -17,7 +17,7 @@ import type { Command, ScriptRuntime } from "../command.ts";
 import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
 import { loggedCommands } from "../index.ts";
 import { KeyUses } from "./key-uses.ts";
-import { AbortingError } from "../limits.ts";
+import { AbortingError, recordsMaxAt } from "../limits.ts";
 import { runCommandsSeparately } from "../release-0-2/partial-transactions.ts";
 import { refusalOf, refusalOfMessages } from "../permissions/roles.ts";
 import { replyTo, runCommands } from "./run-commands.ts";
@@ -99,6 +99,7 @@ export const redisTransactionWith = (
   number: 1,
   name: "Redis",
   request: { encode, decode },
+  recordsMaxAt,
   stoppedBy: (alarm) => alarm === "corrupt",
   authorize(caller, request) {
     for (const { databaseIndex, name, args } of request.commands) {
