@@ -115,7 +115,7 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
 
 /** From here on, V8's garbage and the allocator's gaps outgrow what a process is allowed on top. */
 const largeBudgetBytesMin = 256 * 2 ** 20;
-const garbageShare = 1 / 5;
+const garbageShare = 1 / 3;
 
 /** What engine and log take is part of the budget; the store has the rest, half of it at least. */
 function storeShare(memoryBudgetBytes: number): number {
