@@ -70,7 +70,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     folders: ["wire", "net/listener", "net/http", "net/http2", "admission"],
     packages: ["node"],
   },
-  "protocols/redis": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
+  "protocols/redis": {
+    level: 6,
+    folders: belowKeyspaceProtocols,
+    packages: ["node", "decimal.js", "re2js"],
+  },
   "protocols/memcached": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
   "protocols/dynamodb": {
     level: 6,

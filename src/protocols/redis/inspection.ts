@@ -1,15 +1,16 @@
 // Lists Redis keys and their values for the dashboard. It runs the read-only commands that a client
 // would send, with the permissions of the dashboard's user.
 
-import { type Caller, fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
+import { type Caller, emptyBytes, fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
 import { waitingCommands } from "./admin/commands.ts";
 import type { CommandRunner, DataCommand } from "./executor/contract.ts";
-import { ErrorReply, type Reply } from "./resp/reply.ts";
+import { ErrorReply, type MapReply, type Reply } from "./resp/reply.ts";
 import { BulkStrings } from "./resp/bulk-strings.ts";
+import { bloomType, jsonType } from "../../state/keyspace/index.ts";
 
 export interface InspectedKey {
   readonly name: Uint8Array;
-  /** "string", "hash", "list", "set", "zset" or "stream". */
+  /** As TYPE answers. */
   readonly type: string;
   /** Undefined for a key without expiry. */
   readonly expiresInMs: number | undefined;
@@ -22,7 +23,7 @@ export interface InspectedKeys {
 }
 
 export interface InspectedValue extends Omit<InspectedKey, "name"> {
-  /** Elements, or the bytes of a string. */
+  /** Elements, or the bytes of a string or a JSON document. */
   readonly size: number;
   /**
    * Some of the elements: fields with values, members with scores, entries with their fields. A
@@ -153,6 +154,28 @@ const readers: Readonly<
     size: ask("strlen", key),
     content: ask("getrange", key, "0", String(stringBytesMax - 1)),
     parse: (reply) => ({ rows: [[reply as Uint8Array]], next: undefined }),
+  }),
+  [jsonType]: (ask, key) => ({
+    size: ask("json.debug", "memory", key),
+    content: ask("json.get", key),
+    parse: (reply) => ({
+      rows: [[(reply as Uint8Array | null)?.subarray(0, stringBytesMax) ?? emptyBytes]],
+      next: undefined,
+    }),
+  }),
+  [bloomType]: (ask, key) => ({
+    size: ask("bf.card", key),
+    content: ask("bf.info", key),
+    parse: (reply) => {
+      const facts = (reply as MapReply).items as readonly (string | number | null)[];
+      return {
+        rows: inRows(
+          facts.map((fact) => utf8(String(fact ?? "none"))),
+          2,
+        ),
+        next: undefined,
+      };
+    },
   }),
   hash: (ask, key, after) => scanned(ask("hlen", key), ask, "hscan", key, after, 2),
   set: (ask, key, after) => scanned(ask("scard", key), ask, "sscan", key, after, 1),

@@ -18,14 +18,25 @@
 
 export { ByteRun, sortedIndexes } from "./byte-run.ts";
 export * from "./expiry/clock.ts";
-export type { Collection, ElementSearch, Matches } from "./collections/collection.ts";
+export type {
+  Collection,
+  CollectionState,
+  ElementSearch,
+  Matches,
+} from "./collections/collection.ts";
 export { Database, type OnUse, type ScannedKeys, WrongTypeError } from "./database.ts";
 export { hashOf, settingsKey } from "./records.ts";
 export * from "./expiry/eviction.ts";
 export * from "./expiry/expiring-keys.ts";
 export type { DataReader, DataWriter, TakePart } from "./data-store.ts";
 export type { HashField, HashFields } from "./collections/hash-fields.ts";
-export { type CollectionType, type DataType, dataTypes } from "./key-record.ts";
+export {
+  bloomType,
+  type CollectionType,
+  type DataType,
+  dataTypes,
+  jsonType,
+} from "./key-record.ts";
 export {
   roundingMs,
   commonDatabase,

@@ -6,8 +6,21 @@
 
 import { numberMark } from "../records/index.ts";
 
+/** Redis names these two after the modules that have them. */
+export const jsonType = "ReJSON-RL";
+export const bloomType = "MBbloom--";
+
 /** As stored. */
-export const dataTypes = ["string", "hash", "list", "set", "zset", "stream"] as const;
+export const dataTypes = [
+  "string",
+  "hash",
+  "list",
+  "set",
+  "zset",
+  "stream",
+  jsonType,
+  bloomType,
+] as const;
 export type DataType = (typeof dataTypes)[number];
 export type CollectionType = Exclude<DataType, "string">;
 

@@ -171,3 +171,33 @@ it.skipIf(!isRedisInstalled())("writes large values as Redis reads them", async 
   const { stdout } = spawnSync("redis-check-rdb", [file], { encoding: "utf8" });
   expect(stdout).toMatch(/RDB looks OK![^]*6 keys read/);
 });
+
+it("carries JSON documents and Bloom filters into another cluster, large ones too", async () => {
+  const [from, to] = [await openMember(), await openMember()];
+  const items = Array.from({ length: 5_000 }, (_, at) => `item ${at}`);
+  const documents = { small: '{"7":1.0,"a":[]}', long: JSON.stringify(items) };
+  for (const [key, text] of Object.entries(documents)) {
+    await from.redis.call("JSON.SET", key, "$", text);
+  }
+  await from.redis.call("BF.RESERVE", "huge", 0.01, 30_000_000);
+  for (const key of ["huge", "grown"]) {
+    await from.redis.call("BF.MADD", key, ...items);
+    await from.redis.expire(key, 1_000);
+  }
+  expect(await from.exporting()).toMatchObject({ exit: 0 });
+  expect(await control([to.at, "import", "--redis", from.file])).toMatchObject({
+    exit: 0,
+    err: "",
+  });
+  expect(await to.redis.call("JSON.MGET", "small", "long", ".")).toEqual(Object.values(documents));
+  for (const key of ["huge", "grown"]) {
+    const stateOf = ({ redis }: typeof from) =>
+      Promise.all([
+        redis.call("BF.DEBUG", key),
+        redis.call("BF.MEXISTS", key, ...items, "other"),
+        redis.pexpiretime(key),
+      ]);
+    expect(await stateOf(to)).toEqual(await stateOf(from));
+  }
+  expect(await to.redis.dbsize()).toBe(4);
+}, 60_000);

@@ -325,7 +325,7 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     const write = (content: string): void =>
       writeFileSync(file, `REDIS0011${content}\u00ff${"\0".repeat(8)}`, "latin1");
     const ofLibrary = "library of functions #!x: ERR Invalid library metadata\n";
-    const ofKey = "key m of database 0: values of Redis modules cannot be imported\n";
+    const ofKey = "key m of database 0: such values of Redis modules cannot be imported\n";
     const hint = "Hint: --skip-unsupported imports the rest\n";
     write(keys);
     expect(await importing(file)).toEqual({

@@ -23,6 +23,8 @@ it("each type is shown as what it is", async () => {
     "zadd sorted 2.5 b 1 a",
     "xadd stream 1-1 type login",
     "xadd stream 2-1 type logout user 7",
+    'json.set document $ {"a":[1]}',
+    "bf.insert filter nonscaling items a b",
   );
   const shown = async (key: string): Promise<unknown> => {
     const value = await inspection.value(nobody, 0, utf8(key), "");
@@ -36,6 +38,16 @@ it("each type is shown as what it is", async () => {
   expect(await shown("set")).toEqual(["set", 1, "one"]);
   expect(await shown("sorted")).toEqual(["zset", 2, "a 1", "b 2.5"]);
   expect(await shown("stream")).toEqual(["stream", 2, "2-1 type logout user 7", "1-1 type login"]);
+  expect(await shown("document")).toEqual(["ReJSON-RL", 9, '{"a":[1]}']);
+  expect(await shown("filter")).toEqual([
+    "MBbloom--",
+    2,
+    "Capacity 100",
+    "Size 216",
+    "Number of filters 1",
+    "Number of items inserted 2",
+    "Expansion rate none",
+  ]);
   expect(await shown("nothing")).toBeUndefined();
 });
 

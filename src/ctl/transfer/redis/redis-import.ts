@@ -32,6 +32,7 @@ const batchBytesMax = 1024 * 1024;
 
 const databasesMax = 16;
 const stringBytesMax = 512 * 1024 * 1024;
+const requestBytesMax = 60 * 1024 * 1024;
 const stringTooLong = "a string may have 512 MiB at most, or 64 MiB during an upgrade";
 
 const evictionHint =
@@ -325,6 +326,9 @@ async function faultOf({ databaseIndex, dumped }: Entry): Promise<string | undef
   const value = await readDump(dumped);
   if (value === undefined) {
     return unreadable(dumped);
+  }
+  if (value.type === "json" && value.text.length > requestBytesMax) {
+    return "a JSON document may have 60 MiB at most";
   }
   return value.type === "string" && value.text.length > stringBytesMax ? stringTooLong : undefined;
 }

@@ -10,7 +10,6 @@ import type { RdbValue } from "../../../protocols/redis/rdb/saved-file.ts";
 import { failIfInterrupted } from "../../command-line/failure.ts";
 import type { RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
-import { elementCountOf, splitValue } from "./redis-value-parts.ts";
 
 /** A RESTORE blocks all other writes: for this many elements, a tenth of a second. */
 const wholeElementsMax = 20_000;
@@ -38,6 +37,7 @@ export async function needsParts(dumped: Uint8Array): Promise<boolean> {
     return true;
   }
   const value = await readDump(dumped);
+  const { elementCountOf } = await import("./redis-value-parts.ts");
   return value !== undefined && elementCountOf(value) > wholeElementsMax;
 }
 
@@ -61,6 +61,7 @@ export async function writeInParts(
     return "ERR Bad data format";
   }
   const { dumpOf, rdbValueBytes } = await loadFormat();
+  const { splitValue } = await import("./redis-value-parts.ts");
   const parts = splitValue(name, value);
   const first = dumpOf(rdbValueBytes(parts.first), dumpVersion);
   const expiry = String(Date.now() + unfinishedMsMax);

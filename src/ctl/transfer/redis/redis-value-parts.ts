@@ -1,7 +1,7 @@
 // Splits a large value into a small one for RESTORE, and commands that add the rest. These are
 // generated lazily, since the value may have many millions of elements.
 
-import type { RdbValue } from "../../../protocols/redis/rdb/saved-file.ts";
+import { headerOf, type RdbValue } from "../../../protocols/redis/rdb/saved-file.ts";
 
 export type Command = (string | Uint8Array)[];
 type ValueOf<Type> = RdbValue & { readonly type: Type };
@@ -29,6 +29,10 @@ export function splitValue(key: Uint8Array, value: RdbValue): ValueParts {
       };
     case "stream":
       return splitStream(key, value);
+    case "json":
+      return { first: value, rest: [] };
+    case "bloom":
+      return splitBloomFilter(key, value);
     case "hash": {
       const first = { ...value, fields: [{ ...firstOf(value.fields), deadlineMs: 0 }] };
       return { first, rest: batched(hashCommands(key, value)) };
@@ -52,6 +56,8 @@ export function splitValue(key: Uint8Array, value: RdbValue): ValueParts {
 export function elementCountOf(value: RdbValue): number {
   switch (value.type) {
     case "string":
+    case "json":
+    case "bloom":
       return 1;
     case "stream":
       return value.entries.length + countInGroups(value);
@@ -87,6 +93,26 @@ function* ranges(key: Uint8Array, text: Uint8Array): Generator<Command, void> {
       yield ["SETRANGE", key, String(at), part];
     }
   }
+}
+
+/** The header replaces a tiny filter, whose expiry stays. */
+function splitBloomFilter(key: Uint8Array, { type, shape, bits }: ValueOf<"bloom">): ValueParts {
+  function* chunks(): Generator<Command, void> {
+    let cursor = 1;
+    yield ["BF.LOADCHUNK", key, String(cursor), headerOf(shape)];
+    for (const layer of bits) {
+      for (let at = 0; at < layer.length; at += partBytesMax) {
+        const part = layer.subarray(at, at + partBytesMax);
+        cursor += part.length;
+        yield ["BF.LOADCHUNK", key, String(cursor), part];
+      }
+    }
+  }
+  const layers = [{ ...firstOf(shape.layers), sizeBytes: 1, bitsPower: 0 }];
+  return {
+    first: { type, shape: { ...shape, layers }, bits: [Uint8Array.of(0)] },
+    rest: batched(chunks()),
+  };
 }
 
 /** Deadlines come last, or the key could expire with its first fields. */

@@ -17,8 +17,13 @@ const columns: Readonly<Record<string, readonly string[]>> = {
   set: ["Member"],
   zset: ["Member", "Score"],
   stream: ["Entry", "Fields"],
+  "MBbloom--": ["Property", "Value"],
 };
-const typeNames: Readonly<Record<string, string>> = { zset: "sorted set" };
+const typeNames: Readonly<Record<string, string>> = {
+  zset: "sorted set",
+  "ReJSON-RL": "JSON",
+  "MBbloom--": "Bloom filter",
+};
 
 export class RedisView implements View {
   readonly #gateway: Gateway;
@@ -181,20 +186,20 @@ export class RedisView implements View {
       this.#panel.replaceChildren(element("div", { class: "key-detail" }, heading, gone));
       return;
     }
+    const isText = columns[type] === undefined;
     const facts = element(
       "dl",
       {},
       fact("Type", typeNames[type] ?? type),
-      type === "string" ? fact("Size", sizeText(size)) : fact("Elements", countText(size)),
+      isText ? fact("Size", sizeText(size)) : fact("Elements", countText(size)),
       fact(
         "Expires",
         expiresInMs === undefined ? "never" : `in ${durationText(expiresInMs / 1_000)}`,
       ),
     );
-    const content =
-      type === "string"
-        ? element("div", {}, ...valueView(fromBase64(value.rows?.[0]?.[0] ?? ""), size))
-        : this.#table(key, type, value);
+    const content = isText
+      ? element("div", {}, ...valueView(fromBase64(value.rows?.[0]?.[0] ?? ""), size))
+      : this.#table(key, type, value);
     this.#panel.replaceChildren(element("div", { class: "key-detail" }, heading, facts, content));
   }
 

@@ -4,7 +4,7 @@ import { totalmem } from "node:os";
 import { databasesMax, scriptDatabase } from "../../../state/keyspace/index.ts";
 import type { Session } from "../session/session.ts";
 import type { Services } from "./services.ts";
-import { redisVersion } from "../version.ts";
+import { modules, redisVersion } from "../version.ts";
 
 type Fields = readonly (readonly [name: string, value: string | number])[];
 type Section = (services: Services, session: Session) => Fields | Promise<Fields>;
@@ -223,7 +223,14 @@ const sections = new Map<string, Section>([
   ["Stats", stats],
   ["Replication", replication],
   ["CPU", cpu],
-  ["Modules", () => []],
+  [
+    "Modules",
+    () =>
+      modules.map(({ name, version }) => [
+        "module",
+        `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]`,
+      ]),
+  ],
   ["Commandstats", commandStatistics],
   ["Errorstats", errorStatistics],
   ["Latencystats", latencyStatistics],

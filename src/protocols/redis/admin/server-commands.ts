@@ -1,13 +1,13 @@
 // Commands about the member: CONFIG, INFO, TIME, MONITOR, and those for persistence and
 // replication, which have nothing to do here.
 
-import { fromUtf8, QuorateError, utf8 } from "../../../base/index.ts";
+import { emptyBytes, fromUtf8, QuorateError, utf8 } from "../../../base/index.ts";
 import { toUnixMs } from "../../../state/keyspace/index.ts";
 import { type Args, optionOf, syntaxError } from "../commands/arguments/arguments.ts";
 import type { ScriptClient } from "../commands/command.ts";
 import { infoInScript } from "../commands/scripts/queries.ts";
 import type { Answer } from "../resp/answer.ts";
-import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../resp/reply.ts";
+import { ErrorReply, MapReply, mapReplyOf, type Reply, VerbatimReply } from "../resp/reply.ts";
 import type { Session } from "../session/session.ts";
 import { administer } from "./administration.ts";
 import {
@@ -24,6 +24,7 @@ import { SettingError } from "./config/setting-kinds.ts";
 import { sharedSettings } from "./config/settings.ts";
 import { information } from "./information.ts";
 import type { Services } from "./services.ts";
+import { modules } from "../version.ts";
 
 async function setSettings(
   session: Session,
@@ -252,8 +253,11 @@ export const serverCommands: readonly SessionCommand[] = defineSessionCommands("
         name: "list",
         arity: 2,
         tips: ["nondeterministic_output_order"],
-        doc: "Return the modules: there are none.",
-        execute: () => [],
+        doc: "Return the modules whose types are built in.",
+        execute: () =>
+          modules.map(({ name, version }) =>
+            mapReplyOf({ name: utf8(name), ver: version, path: emptyBytes, args: [] }),
+          ),
       },
       ...["load", "loadex", "unload"].map((name) => ({
         name,
@@ -261,7 +265,7 @@ export const serverCommands: readonly SessionCommand[] = defineSessionCommands("
         traits: ["refused"] as const,
         doc: "Refused.",
         execute: () => {
-          throw new ErrorReply("ERR there are no modules here");
+          throw new ErrorReply("ERR modules cannot be loaded or unloaded here");
         },
       })),
     ],

@@ -30,10 +30,11 @@ import {
 
 /**
  * The classes of `notify-keyspace-events`: generic, string, list, set, hash, sorted set, stream,
- * expired, evicted, new key, key miss. Subscribers do not hear of "-": any key may have changed.
- * In place of a key, its event "swapdb" has the two databases.
+ * JSON and Bloom filter, expired, evicted, new key, key miss. Subscribers do not hear of "-": any
+ * key may have changed. In place of a key, its event "swapdb" has the two databases.
  */
-export type EventClass = "g" | "$" | "l" | "s" | "h" | "z" | "t" | "x" | "e" | "n" | "m" | "-";
+export type EventClass =
+  "g" | "$" | "l" | "s" | "h" | "z" | "t" | "d" | "x" | "e" | "n" | "m" | "-";
 
 export interface CommandContext {
   /** The selected database. */

@@ -49,6 +49,11 @@ import { boundedCounterCommand } from "./strings/increx.ts";
 import { conditionalStringCommands } from "./strings/conditional.ts";
 import { lcsCommand } from "./strings/lcs.ts";
 import { getCommand, stringCommands } from "./strings/strings.ts";
+import { bloomCommands } from "./bloom/bloom.ts";
+import { jsonChangeCommands } from "./json/changes.ts";
+import { jsonReadCommands } from "./json/reads.ts";
+import { jsonWriteCommands } from "./json/writes.ts";
+import { jsonGetCommands } from "./json/get.ts";
 
 /** With those that only members send. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(
@@ -61,6 +66,7 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     [blockingSortedSetCommands, geoCommands, geoSearchCommands],
     [streamCommands, readCommands, groupCommand, pendingCommands],
     [referenceCommands, infoCommand, releaseCommand, settingsCommand],
+    [jsonGetCommands, jsonReadCommands, jsonWriteCommands, jsonChangeCommands, bloomCommands],
     [keyCommands, expiryCommands, listingCommands, objectCommand, sortCommands],
     [dumpCommand, restoreCommand, draftCommands, partialRemovals],
     [scriptCommands, functionCommands, publishingCommands, returnCommands, clientPauseCommand],

@@ -27,6 +27,8 @@ export type CommandGroup =
   | "hyperloglog"
   | "geo"
   | "stream"
+  | "json"
+  | "bloom"
   | "scripting"
   | "pubsub"
   | "connection"
@@ -120,6 +122,8 @@ export const allCategories = [
   "connection",
   "transaction",
   "scripting",
+  "json",
+  "bloom",
 ] as const;
 
 export type Category = (typeof allCategories)[number];

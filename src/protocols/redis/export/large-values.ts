@@ -7,6 +7,8 @@ import { concatBytes } from "../../../base/index.ts";
 import type { ReadSteps } from "../../../state/records/contract.ts";
 import {
   allScores,
+  bloomType,
+  jsonType,
   type Database,
   ListElements,
   ScoredMembers,
@@ -18,6 +20,9 @@ import { lengthBytes, stringBytes } from "../rdb/strings.ts";
 import { deadlineBytes, hashHeadBytes, kinds } from "../rdb/value.ts";
 import { writeStream } from "./large-streams.ts";
 import type { LargeValue } from "./pinned-database.ts";
+import { BloomFilter } from "../commands/bloom/filter.ts";
+import { totalOf } from "../commands/bloom/shape.ts";
+import { bloomHeadBytes, layerFrame, moduleEndBytes } from "../rdb/module-values.ts";
 
 export const chunkBytes: number = 1024 * 1024;
 /** Up to this size the fields of a hash are buffered, to be written in insertion order. */
@@ -27,9 +32,20 @@ const all = Number.MAX_SAFE_INTEGER;
 /** Whether the value may be too large for one chunk. */
 export function isLarge(database: Database, key: Uint8Array): boolean {
   const type = database.typeOf(key);
-  return type === "string"
-    ? (database.stringLength(key) ?? 0) > chunkBytes
-    : type !== undefined && database.collection(key, type).id !== 0;
+  switch (type) {
+    case undefined:
+    case jsonType:
+      // A document is one record.
+      return false;
+    case "string":
+      return (database.stringLength(key) ?? 0) > chunkBytes;
+    case bloomType: {
+      const filter = BloomFilter.open(database, key);
+      return filter !== undefined && totalOf(filter.shape, "sizeBytes") > chunkBytes;
+    }
+    default:
+      return database.collection(key, type).id !== 0;
+  }
 }
 
 export function* writeLargeValue(value: LargeValue): ReadSteps<void> {
@@ -56,6 +72,8 @@ export function* writeLargeValue(value: LargeValue): ReadSteps<void> {
       return yield* writeSortedSet(value);
     case "hash":
       return yield* writeHash(value);
+    case bloomType:
+      return yield* writeBloomFilter(value);
     default:
       return yield* writeStream(value);
   }
@@ -71,6 +89,25 @@ function* writeString({ source, key, file, begin }: LargeValue): ReadSteps<void>
     const end = Math.min(length, start + chunkBytes);
     file.write(yield* source.read(() => opened.stringPart(key, start, end)));
   }
+}
+
+function* writeBloomFilter({ source, key, file, begin }: LargeValue): ReadSteps<void> {
+  const filter = (yield* source.read(({ database }) =>
+    BloomFilter.open(database, key),
+  )) as BloomFilter;
+  begin(bloomHeadBytes(filter.shape));
+  let start = 0;
+  for (const layer of filter.shape.layers) {
+    const [before, behind] = layerFrame(layer);
+    file.write(before);
+    for (const layerEnd = start + layer.sizeBytes; start < layerEnd;) {
+      const [from, end] = [start, Math.min(layerEnd, start + chunkBytes)];
+      file.write(yield* source.read(() => filter.read(from, end)));
+      start = end;
+    }
+    file.write(behind);
+  }
+  file.write(moduleEndBytes);
 }
 
 function* writeElements(

@@ -16,6 +16,7 @@ import { readAnyLength, readString } from "./strings.ts";
 import { isOfValkey, kindIn, kinds, otherKinds } from "./value.ts";
 
 export { RdbReader, RdbFormatError } from "./rdb-reader.ts";
+export { headerOf } from "../commands/bloom/shape.ts";
 export { readLibraries } from "./libraries.ts";
 export {
   contentOfDump,

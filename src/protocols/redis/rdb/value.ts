@@ -22,13 +22,20 @@ import {
   readString,
   stringBytes,
 } from "./strings.ts";
+import {
+  moduleKind,
+  moduleValueBytes,
+  type RdbModuleValue,
+  readModuleValue,
+} from "./module-values.ts";
 
 export type RdbValue =
   | { readonly type: "string"; readonly text: Uint8Array }
   | { readonly type: "list" | "set"; readonly elements: Elements<Uint8Array> }
   | { readonly type: "hash"; readonly fields: Elements<HashField> }
   | { readonly type: "zset"; readonly members: Elements<ScoredMember> }
-  | RdbStream;
+  | RdbStream
+  | RdbModuleValue;
 
 /** The first byte of a value. */
 export const kinds = {
@@ -58,10 +65,10 @@ export const kinds = {
   earlyHashAsListpackWithDeadlines: -23,
 } as const;
 
-/** Those that are not read. */
+/** Those that are not read, or only for some types. */
 export const otherKinds = {
   earlyModuleValue: 6,
-  moduleValue: 7,
+  moduleValue: moduleKind,
   valkeyPathHash: 23,
   array: 28,
   setWithDeadlines: 35,
@@ -94,7 +101,7 @@ export function unreadableValues(dumped: Uint8Array): string | undefined {
   switch (kindIn(versionOfDump(dumped), kind)) {
     case otherKinds.earlyModuleValue:
     case otherKinds.moduleValue:
-      return "values of Redis modules";
+      return "such values of Redis modules";
     case otherKinds.array:
       return "arrays";
     case otherKinds.valkeyPathHash:
@@ -289,6 +296,8 @@ function readAll(reader: RdbReader, version: number): RdbValue {
     case streamKinds.withProducers:
     case streamKinds.withReleased:
       return readRdbStream(reader, kind);
+    case moduleKind:
+      return readModuleValue(reader);
     default:
       throw new RdbFormatError(`values of kind ${kind} are not known`);
   }
@@ -298,6 +307,8 @@ function sizeOf(value: RdbValue): number {
   switch (value.type) {
     case "string":
     case "stream":
+    case "json":
+    case "bloom":
       return 1;
     case "hash":
       return value.fields.length;
@@ -367,6 +378,9 @@ export function rdbValueBytes(value: RdbValue): Uint8Array {
       return concatBytes(hashBytes([...value.fields]));
     case "stream":
       return rdbStreamBytes(value);
+    case "json":
+    case "bloom":
+      return moduleValueBytes(value);
     case "zset":
       return concatBytes([
         Uint8Array.of(kinds.zset),

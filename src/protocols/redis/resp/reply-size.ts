@@ -1,7 +1,7 @@
 // Estimates the encoded size of a reply.
 
 import { BulkStrings } from "./bulk-strings.ts";
-import { ErrorReply, isList, type Reply } from "./reply.ts";
+import { ErrorReply, isList, type Reply, VersionedReply } from "./reply.ts";
 
 /** The size of a number, or of the framing of a string. */
 const itemBytes = 12;
@@ -22,6 +22,9 @@ export function sizeOfReply(reply: Reply | undefined): number {
   }
   if (reply instanceof ErrorReply) {
     return itemBytes + reply.message.length;
+  }
+  if (reply instanceof VersionedReply) {
+    return sizeOfReply(reply.resp3);
   }
   if ("text" in reply) {
     return itemBytes + reply.text.length;

@@ -16,6 +16,7 @@ import {
   type Reply,
   SetReply,
   type VerbatimReply,
+  VersionedReply,
 } from "./reply.ts";
 
 export type ProtocolVersion = 2 | 3;
@@ -91,6 +92,8 @@ export class ReplyWriter extends Output {
       }
     } else if (reply instanceof BulkStrings) {
       this.#strings(reply, isResp3);
+    } else if (reply instanceof VersionedReply) {
+      this.write(isResp3 ? reply.resp3 : reply.resp2);
     } else {
       this.#writeScalar(reply, isResp3);
     }

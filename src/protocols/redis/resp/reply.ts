@@ -28,6 +28,7 @@ export type Reply =
   | PairsReply
   | KeyedReply
   | VerbatimReply
+  | VersionedReply
   | BulkStrings;
 
 /** Null where an array is expected: `*-1` in RESP2. */
@@ -134,6 +135,18 @@ export class VerbatimReply {
   constructor(text: string, format = "txt") {
     this.text = text;
     this.format = format;
+  }
+}
+
+/** For a command whose replies differ in more than their types. */
+export class VersionedReply {
+  readonly kind = "versioned";
+  readonly resp2: Reply;
+  readonly resp3: Reply;
+
+  constructor(resp2: Reply, resp3: Reply) {
+    this.resp2 = resp2;
+    this.resp3 = resp3;
   }
 }
 

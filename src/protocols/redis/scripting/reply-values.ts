@@ -2,6 +2,7 @@
 
 import { utf8 } from "../../../base/index.ts";
 import {
+  BooleanReply,
   DoubleReply,
   ErrorReply,
   KeyedReply,
@@ -11,6 +12,7 @@ import {
   type Reply,
   SetReply,
   VerbatimReply,
+  VersionedReply,
 } from "../resp/reply.ts";
 import type { LuaState } from "./lua-state.ts";
 
@@ -48,8 +50,12 @@ export function pushReply(lua: LuaState, reply: Reply, protocol: ScriptProtocol)
     pushError(lua, reply.message);
   } else if (Array.isArray(reply)) {
     pushArray(lua, reply, protocol);
+  } else if (reply instanceof VersionedReply) {
+    pushReply(lua, protocol === 3 ? reply.resp3 : reply.resp2, protocol);
   } else if (protocol === 3) {
     pushTyped(lua, reply);
+  } else if (reply instanceof BooleanReply) {
+    lua.pushNumber(Number(reply.value));
   } else if (reply instanceof DoubleReply) {
     lua.pushBytes(utf8(reply.text));
   } else if (reply instanceof VerbatimReply) {
@@ -61,7 +67,7 @@ export function pushReply(lua: LuaState, reply: Reply, protocol: ScriptProtocol)
   }
 }
 
-/** Only scripts answer with booleans and big numbers, and these cannot be called. */
+/** Only scripts answer with big numbers, and these cannot be called. */
 function itemsOf(reply: TypedReply): readonly Reply[] {
   return "items" in reply ? reply.items : (reply as readonly Reply[]);
 }
@@ -97,7 +103,9 @@ type TypedReply = Exclude<
 /** What looks different in RESP3. */
 function pushTyped(lua: LuaState, reply: TypedReply): void {
   checkRoom(lua);
-  if (reply instanceof DoubleReply) {
+  if (reply instanceof BooleanReply) {
+    lua.pushBoolean(reply.value);
+  } else if (reply instanceof DoubleReply) {
     pushField(lua, "double", () => lua.pushNumber(reply.value));
   } else if (reply instanceof VerbatimReply) {
     pushField(lua, "verbatim_string", () => {

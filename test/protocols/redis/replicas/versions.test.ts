@@ -16,7 +16,7 @@ import { loggedCommands } from "../../../../src/protocols/redis/commands/index.t
 import type { CommandLine } from "../compare/connection.ts";
 import { keyNames, values } from "../compare/families.ts";
 import { Replica } from "./replica.ts";
-import { drawLine, fillingsOf, templates } from "./workload.ts";
+import { laterValues, drawLine, fillingsOf, templates } from "./workload.ts";
 
 const levels = [release02Level, release03Level];
 const file = join(import.meta.dirname, "versions.txt");
@@ -27,7 +27,7 @@ const pinned = readFileSync(file, "utf8")
 
 const isPinned = (name: string) =>
   pinned.some((text) => text.split(" ")[0]?.toLowerCase() === name);
-const simpleWords = { ...values, count: () => "1", member: () => "m1" };
+const simpleWords = { ...values, ...laterValues, count: () => "1", member: () => "m1" };
 const texts = [
   ...pinned,
   ...templates

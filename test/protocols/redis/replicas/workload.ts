@@ -78,6 +78,25 @@ const furtherTexts = [
   "XCFGSET <stream> {IDMP-DURATION|IDMP-MAXSIZE} <count>",
   "XREADGROUP GROUP <group> <consumer> [COUNT <count>] CLAIM <idle> STREAMS <stream> >",
   "{PUBLISH|SPUBLISH} <member> <value>",
+  ...["GET", "DEL", "FORGET", "CLEAR", "TYPE", "TOGGLE", "RESP", "MGET"].map(
+    (name) => `JSON.${name} <json> <path>`,
+  ),
+  ...["STRLEN", "OBJLEN", "OBJKEYS", "ARRLEN", "ARRPOP"].map(
+    (name) => `JSON.${name} <json> <path>`,
+  ),
+  ...["SET", "MSET", "MERGE", "ARRAPPEND", "ARRINDEX", "STRAPPEND"].map(
+    (name) => `JSON.${name} <json> <path> <part>`,
+  ),
+  ...["NUMINCRBY", "NUMMULTBY", "NUMPOWBY"].map((name) => `JSON.${name} <json> <path> {2|0.5}`),
+  "JSON.ARRINSERT <json> <path> <count> <part>",
+  "JSON.ARRTRIM <json> <path> <count> <count>",
+  "JSON.DEBUG MEMORY <json> <path>",
+  "BF.RESERVE <bloom> 0.01 <count>",
+  ...["ADD", "MADD", "EXISTS", "MEXISTS"].map((name) => `BF.${name} <bloom> <member>`),
+  "BF.INSERT <bloom> ITEMS {<member>}+",
+  ...["CARD", "INFO", "DEBUG"].map((name) => `BF.${name} <bloom>`),
+  "BF.SCANDUMP <bloom> <count>",
+  "BF.LOADCHUNK <bloom> 300 <member>",
 ];
 
 const keyWords: Readonly<Partial<Record<CommandGroup, string>>> = {
@@ -111,8 +130,26 @@ export const templates: readonly Template[] = [
     .map((command) => new Template(defaultTextOf(command))),
 ];
 
+const oneOf =
+  (...choices: readonly string[]): Draw =>
+  (rng) =>
+    choices[rng.below(choices.length)] as string;
+const [jsonKeys, bloomKeys] = [
+  ["j1", "j2", "j3"],
+  ["b1", "b2", "b3"],
+] as const;
+
+/** For the types that release 0.2 does not have. */
+export const laterValues: Readonly<Record<string, Draw>> = {
+  json: oneOf(...jsonKeys),
+  bloom: oneOf(...bloomKeys),
+  path: oneOf("$", "$..*", "$.m1", ".m2.*", "$.*.list", "$[?(@.name=~'1$'&&@.list[0]>9)].list[0]"),
+  part: oneOf("1", '"text"', '{"m1":null,"m2":{"new":[]}}'),
+};
+
 const drawn: Readonly<Record<string, Draw>> = {
   ...values,
+  ...laterValues,
   member: (rng) => (rng.below(2) === 0 ? `m${rng.below(600)}` : (values["member"] as Draw)(rng)),
   copying: () => "return redis.call('restore', KEYS[1], 0, redis.call('dump', KEYS[2]), 'replace')",
 };
@@ -150,6 +187,8 @@ const additions: Readonly<Record<string, string>> = {
   z: "'zadd', key, i % 5, name",
   p: "'pfadd', key, i, -i, 'a' .. i, 'b' .. i",
   g: "'geoadd', key, 13 + i / 200, 38 - i / 900, name",
+  j: "'json.merge', key, '$', ('{%q:{%q:[%d],%q:%q}}'):format(name, 'list', i, 'name', name)",
+  b: "'bf.add', key, name",
   x: "'xadd', key, math.ceil(i / 100) .. '-*', name, i",
 };
 /** By its number. */
@@ -159,7 +198,7 @@ const delivery = `redis.call('xgroup', 'create', key, 'g', 0)
 
 /** Makes the keys anew that a line names. */
 export function fillingsOf(line: CommandLine): CommandLine[] {
-  return keyNames
+  return [...keyNames, ...jsonKeys, ...bloomKeys]
     .filter((key) => line.includes(key))
     .map((key) => {
       const script = `local key, size = KEYS[1], ARGV[1] + 0 redis.call('del', key)

@@ -20,6 +20,7 @@ import {
   NullArray,
   type Reply,
   VerbatimReply,
+  VersionedReply,
 } from "../../../../src/protocols/redis/resp/reply.ts";
 import { Abort, KeySpace, moveClock } from "../../../../src/state/keyspace/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
@@ -35,6 +36,9 @@ export function plain(reply: Reply): Plain {
   }
   if (reply instanceof ErrorReply) {
     return reply.message;
+  }
+  if (reply instanceof VersionedReply) {
+    return plain(reply.resp2);
   }
   if (reply instanceof DoubleReply || reply instanceof BooleanReply) {
     return Number(reply.value);

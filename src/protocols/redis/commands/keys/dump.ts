@@ -1,6 +1,8 @@
 // DUMP: serializes a value in the RDB format, which other Redis servers understand.
 
 import {
+  bloomType,
+  jsonType,
   ListElements,
   ScoredMembers,
   SetMembers,
@@ -12,6 +14,9 @@ import type { Args } from "../arguments/arguments.ts";
 import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { streamOf } from "../streams/access.ts";
 import { streamValue } from "../streams/dump.ts";
+import { utf8 } from "../../../../base/index.ts";
+import { BloomFilter } from "../bloom/filter.ts";
+import { JsonDocument } from "../json/document.ts";
 
 export function valueOf(
   { database, keySpace }: Pick<CommandContext, "database" | "keySpace">,
@@ -41,6 +46,10 @@ export function valueOf(
       return { type, members: [...new ScoredMembers(database.collection(key, type)).walk()] };
     case "stream":
       return streamValue(keySpace, streamOf(database, key));
+    case jsonType:
+      return { type: "json", text: utf8(JsonDocument.open(database, key)?.root.text ?? "") };
+    case bloomType:
+      return BloomFilter.open(database, key)?.whole();
   }
 }
 

@@ -34,7 +34,9 @@ function scan({ database, work, clusterLevel }: CommandContext, args: Args): Rep
   const { limit, pattern, type } = parseScanOptions(args.slice(1), work, true);
   const step = clusterLevel < release03Level ? 1 : cursorStep;
   const scanned = database.scan(cursor < cursorEnd ? cursor * step : cursor, limit, pattern, step);
-  const keys = scanned.keys.filter((key) => type === undefined || database.typeAlone(key) === type);
+  const keys = scanned.keys.filter(
+    (key) => type === undefined || database.typeAlone(key)?.toLowerCase() === type,
+  );
   return [utf8(String(scanned.cursor / step)), keys];
 }
 

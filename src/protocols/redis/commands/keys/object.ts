@@ -80,7 +80,7 @@ function encodingOf(database: Database, key: Uint8Array): string {
       return isPacked ? "listpack" : "skiplist";
     }
     default:
-      return type;
+      return type === "stream" ? type : "raw";
   }
 }
 

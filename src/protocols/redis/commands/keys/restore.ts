@@ -22,6 +22,11 @@ import { invalidExpireTime } from "../arguments/deadline.ts";
 import { type Command, type CommandContext, defineCommand } from "../command.ts";
 import { streamOf } from "../streams/access.ts";
 import { storeStream } from "../streams/dump.ts";
+import { fromUtf8, release03Level, utf8 } from "../../../../base/index.ts";
+import { moduleKind } from "../../rdb/module-values.ts";
+import { BloomFilter } from "../bloom/filter.ts";
+import { JsonDocument } from "../json/document.ts";
+import { parseJson } from "../json/syntax.ts";
 
 export const wrongChecksum: ErrorReply = new ErrorReply(
   "ERR DUMP payload version or checksum are wrong",
@@ -35,14 +40,19 @@ export function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   if (content === undefined) {
     throw wrongChecksum;
   }
+  if (content[0] === moduleKind && work.featureLevel < release03Level) {
+    throw badDump;
+  }
   try {
     const reader = new RdbReader(content, work);
     const value = readRdbValue(reader, versionOfDump(dumped));
     if (reader.left === 0) {
-      return value;
+      return value.type === "json"
+        ? { ...value, text: utf8(parseJson(value.text, work).text) }
+        : value;
     }
   } catch (error) {
-    if (!(error instanceof RdbFormatError)) {
+    if (!(error instanceof RdbFormatError || error instanceof ErrorReply)) {
       throw error;
     }
   }
@@ -76,6 +86,18 @@ export function storeValue(context: CommandContext, key: Uint8Array, value: RdbV
     case "stream":
       storeStream(keySpace, streamOf(database, key), value, nowMs);
       return;
+    case "json":
+      new JsonDocument(fromUtf8(value.text), context.work).save(database, key);
+      return;
+    case "bloom": {
+      const filter = BloomFilter.create(database, key, value.shape);
+      let start = 0;
+      for (const bits of value.bits) {
+        filter.write(start, bits);
+        start += bits.length;
+      }
+      return;
+    }
     default: {
       const members = new ScoredMembers(database.collection(key, "zset"));
       for (const { member, score } of value.members) {
