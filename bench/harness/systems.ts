@@ -15,7 +15,7 @@ import { LoadConnection } from "../load/connection.ts";
 export type SystemName = "quorate" | "etcd";
 
 const serverScript = new URL("../../dist/cli/quorate.cjs", import.meta.url).pathname;
-const ticksPerSecond = 100;
+export const ticksPerSecond = 100;
 const pageBytes = 4096;
 
 export function hasEtcd(): boolean {

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { KvClient } from "../../test/support/kv-client.ts";
 import { MemberProcess } from "../../test/support/processes.ts";
-import { freePort, type System } from "../harness/systems.ts";
+import { freePort, type System, ticksPerSecond } from "../harness/systems.ts";
 
 const timeoutMs = 1_800_000;
 const client = new URL("../../dist/cli/quoratectl.js", import.meta.url).pathname;
@@ -16,16 +16,18 @@ function quoratectl(...words: string[]) {
   return promisify(execFile)(process.execPath, [client, ...words], { timeout: timeoutMs });
 }
 
-/** The peak resident memory of a process until `work` ends, as a note for the report. */
-async function peakOf(pid: number | undefined, work: Promise<unknown>): Promise<string> {
-  let peakKibibytes = 0;
+/** The CPU time and the peak resident memory of a process until `work` ends, as a note for the report. */
+async function costOf(pid: number | undefined, work: Promise<unknown>): Promise<string> {
+  let [peakKibibytes, cpuSeconds] = [0, 0];
   const sampler = setInterval(() => {
     // A process that has ended, and is not reaped yet, has no such line.
     const found = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"));
     peakKibibytes = Number(found?.[1] ?? peakKibibytes);
+    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ");
+    cpuSeconds = (Number(fields?.[11]) + Number(fields?.[12])) / ticksPerSecond;
   }, 50);
   await work.finally(() => clearInterval(sampler));
-  return `its own process up to ${Math.round(peakKibibytes / 1024)} MiB`;
+  return `its own process ${cpuSeconds} s of CPU and ${Math.round(peakKibibytes / 1024)} MiB`;
 }
 
 /** Resolves with a note of its size. */
@@ -39,7 +41,7 @@ export async function saveBackup({ endpoints }: System, directory: string): Prom
 export function restoreBackup(directory: string): Promise<string> {
   const target = `--data-dir=${join(directory, "restored")}`;
   const restored = quoratectl("snapshot", "restore", join(directory, "backup.db"), target);
-  return peakOf(restored.child.pid, restored);
+  return costOf(restored.child.pid, restored);
 }
 
 /** Adds a learner, and ends it once it has all that the cluster had. */
@@ -73,7 +75,7 @@ export async function catchUp(
   };
   try {
     const followed = follow(await appliedIndexAt(endpoints[0] as string));
-    return await peakOf(learner.pid, followed);
+    return await costOf(learner.pid, followed);
   } finally {
     await learner.stop("SIGKILL");
   }

@@ -73,16 +73,17 @@ async function probed({ endpoints }: System, work: Promise<string>): Promise<str
   return `${note}, longest put ${longestMs.toFixed(0)} ms`;
 }
 
-/** Prints how long `work` takes, the member's memory before it and at its peak, and its note. */
+/** Prints how long `work` takes, what it costs the member, and its note. */
 async function report(system: System, name: string, work: () => Promise<unknown>): Promise<void> {
   const residentMiB = (): number => Math.round(system.usage().residentBytes / 2 ** 20);
   const samples = [residentMiB()];
   const sampler = setInterval(() => samples.push(residentMiB()), 50);
-  const sinceMs = performance.now();
+  const [sinceMs, cpuBefore] = [performance.now(), system.usage().cpuSeconds];
   const note = await work().finally(() => clearInterval(sampler));
   const seconds = ((performance.now() - sinceMs) / 1_000).toFixed(1);
-  const memory = `from ${samples[0]} to ${Math.max(...samples)} MiB`;
-  console.log(`  ${name}: ${seconds} s, ${memory}${typeof note === "string" ? `, ${note}` : ""}`);
+  const cpuSeconds = (system.usage().cpuSeconds - cpuBefore).toFixed(1);
+  const cost = `${cpuSeconds} s of CPU, from ${samples[0]} to ${Math.max(...samples)} MiB`;
+  console.log(`  ${name}: ${seconds} s, ${cost}${typeof note === "string" ? `, ${note}` : ""}`);
 }
 
 async function measure(
