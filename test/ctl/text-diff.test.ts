@@ -35,7 +35,11 @@ test("hunks have the heads of diff -u, and three lines around", async () => {
 });
 
 test("a conflict shows both sides once, between what they share", () => {
-  const text = withConflict(Buffer.from("a\nmine\nz\n"), Buffer.from("a\ntheirs\nz\n"), 7);
+  const text = withConflict(
+    Buffer.from("a\nmine\nz\n"),
+    Buffer.from("a\ntheirs\nz\n"),
+    "revision 7",
+  );
   expect(text).toBe("a\n<<<<<<< your text\nmine\n=======\ntheirs\n>>>>>>> revision 7\nz\n");
   expect(withConflict(Buffer.from("a"), Buffer.from(""), undefined)).toContain("deleted meanwhile");
 });

@@ -1,11 +1,11 @@
 // Merges two versions of a text for an editor. Lines that both begin or end with appear once. The
 // lines that differ appear one version after the other, between the conflict marks of git.
 
-/** `theirs` is the newer one in the store. */
+/** `theirs` is the newer one in the store, and `label` names it. */
 export function withConflict(
   mine: Uint8Array,
   theirs: Uint8Array,
-  revision: number | undefined,
+  label = "deleted meanwhile",
 ): string {
   const [ours, others] = [mine, theirs].map((bytes) => Buffer.from(bytes).toString().split("\n"));
   const a = ours ?? [];
@@ -24,7 +24,7 @@ export function withConflict(
     ...a.slice(start, a.length - end),
     "=======",
     ...b.slice(start, b.length - end),
-    `>>>>>>> ${revision === undefined ? "deleted meanwhile" : `revision ${revision}`}`,
+    `>>>>>>> ${label}`,
     ...a.slice(a.length - end),
   ].join("\n");
 }

@@ -1,12 +1,13 @@
 // A connection to a Redis server, or to the client port of a cluster as a Redis client.
 
-import { once } from "node:events";
+import { EventEmitter, on, once } from "node:events";
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { type Address, addressOf, socketTo } from "../../address.ts";
 import { CommandError, exitCodes, textOf } from "../../command-line/failure.ts";
 import type { Connection } from "../../connection.ts";
 import { RedisRefusal, type RedisReply, ReplyReader } from "./redis-replies.ts";
+import { fromUtf8 } from "../../../base/index.ts";
 
 export interface RedisAddress extends Address {
   /** For messages: without a password. */
@@ -22,7 +23,7 @@ export interface RedisTimeouts {
 }
 
 /** Strings are ASCII. */
-type Words = readonly (string | Uint8Array)[];
+export type Words = readonly (string | Uint8Array)[];
 
 interface Waiting {
   readonly resolve: (reply: RedisReply) => void;
@@ -37,6 +38,7 @@ export class RedisConnection implements Disposable {
   readonly #replies = new ReplyReader();
   readonly #waiting: Waiting[] = [];
   #failure: Error | undefined;
+  #onMessage: ((message: RedisReply) => void) | undefined;
 
   private constructor(socket: Socket, address: RedisAddress, timeouts: RedisTimeouts) {
     this.#socket = socket;
@@ -98,6 +100,18 @@ export class RedisConnection implements Disposable {
     return Promise.all(replies);
   }
 
+  /** For a connection that is about to subscribe: the contents of its messages, until it fails. */
+  messages(): AsyncIterable<[RedisReply]> {
+    const events = new EventEmitter();
+    this.#onMessage = (message) => events.emit("message", message);
+    const messages = on(events, "message");
+    this.#socket.on(
+      "close",
+      () => events.listenerCount("error") > 0 && events.emit("error", this.#failure),
+    );
+    return messages as AsyncIterable<[RedisReply]>;
+  }
+
   /** Stops waiting for pending replies. Only for read-only use. */
   interrupt(): void {
     this.#failure ??= new CommandError(exitCodes.interrupted, "interrupted");
@@ -129,7 +143,16 @@ export class RedisConnection implements Disposable {
   #take(chunk: Buffer): void {
     try {
       for (const reply of this.#replies.push(chunk)) {
-        this.#waiting.shift()?.resolve(reply);
+        const [kind, , message = null] = Array.isArray(reply) ? reply : [];
+        if (
+          this.#onMessage !== undefined &&
+          kind instanceof Uint8Array &&
+          fromUtf8(kind) === "message"
+        ) {
+          this.#onMessage(message);
+        } else {
+          this.#waiting.shift()?.resolve(reply);
+        }
       }
     } catch (error) {
       this.#fail(textOf(error));

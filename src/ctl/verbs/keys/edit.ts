@@ -6,8 +6,6 @@ import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import type { Client } from "../../../client/transport/index.ts";
-import { type KeyValue, PutRequest, RangeRequest, type RequestOp } from "../../../wire/index.ts";
 import {
   type Arguments,
   type Context,
@@ -15,24 +13,28 @@ import {
   positionals,
   textFlag,
 } from "../../command-line/context.ts";
-import { CommandError, exitCodes, orFail, textOf } from "../../command-line/failure.ts";
+import { CommandError, exitCodes, textOf } from "../../command-line/failure.ts";
 import { withConflict } from "../../output/merge.ts";
 import { bytesOf } from "../../terminal/raw-text.ts";
-import { unchanged } from "./revisions.ts";
 import { sameValue, showDiff } from "../../output/show-diff.ts";
 import { boolFlag, type Verb, valueFlag } from "../../command-line/verb.ts";
 import { isText, visible } from "../../output/visible.ts";
+import { withRedis } from "../redis/access.ts";
+import { type EditedKey, etcdKey, redisKey, type Version } from "./edited-key.ts";
 
 const noBytes = new Uint8Array(0);
 
-async function edit(context: Context, argv: Arguments): Promise<void> {
+function keyOf(argv: Arguments): Uint8Array {
   const [text, ...rest] = positionals(argv);
   if (text === undefined || rest.length > 0) {
     throw new CommandError(exitCodes.badArguments, "edit needs one argument: the key");
   }
-  const key = bytesOf(text);
-  const reply = await orFail(context.client.range({ key }));
-  const seen = reply.kvs[0];
+  return bytesOf(text);
+}
+
+async function edit(context: Context, argv: Arguments, edited: EditedKey): Promise<void> {
+  const { key } = edited;
+  const seen = await edited.read();
   const value = seen?.value ?? noBytes;
   if (!isText(value) && !isSet(argv, "binary")) {
     throw new CommandError(
@@ -43,7 +45,7 @@ async function edit(context: Context, argv: Arguments): Promise<void> {
   }
   const directory = await mkdtemp(join(tmpdir(), "quoratectl-edit-"));
   const path = join(directory, fileName(key, value, textFlag(argv, "extension")));
-  const session = new EditSession(context, key, path, editorOf(context, argv));
+  const session = new EditSession(context, edited, path, editorOf(context, argv));
   if (await session.run(seen)) {
     await rm(directory, { recursive: true, force: true });
   }
@@ -86,21 +88,19 @@ function jsonFault(text: string): string | undefined {
 
 class EditSession {
   readonly #context: Context;
-  readonly #client: Client;
-  readonly #key: Uint8Array;
+  readonly #edited: EditedKey;
   readonly #path: string;
   readonly #editor: string;
 
-  constructor(context: Context, key: Uint8Array, path: string, editor: string) {
+  constructor(context: Context, edited: EditedKey, path: string, editor: string) {
     this.#context = context;
-    this.#client = context.client;
-    this.#key = key;
+    this.#edited = edited;
     this.#path = path;
     this.#editor = editor;
   }
 
   /** Resolves with whether the file is needed no more. */
-  async run(first: KeyValue | undefined): Promise<boolean> {
+  async run(first: Version | undefined): Promise<boolean> {
     const { io } = this.#context;
     let seen = first;
     await writeFile(this.#path, seen?.value ?? noBytes, { mode: 0o600 });
@@ -118,12 +118,12 @@ class EditSession {
         }
         continue;
       }
-      const now = await this.#put(typed, seen);
-      if (now === "written") {
+      if (await this.#write(typed)) {
         return true;
       }
-      io.errorLine(`${visible(this.#key)} was changed meanwhile, and was not overwritten:`);
-      const name = visible(this.#key);
+      const now = await this.#edited.read();
+      const name = visible(this.#edited.key);
+      io.errorLine(`${name} was changed meanwhile, and was not overwritten:`);
       await showDiff(
         io,
         { name: `${name} as you opened it`, value: seen?.value },
@@ -132,7 +132,7 @@ class EditSession {
       if (!(await this.#asks("Bring both together in the editor? [Y/n] ", undefined))) {
         return this.#leave();
       }
-      await writeFile(this.#path, withConflict(typed, now?.value ?? noBytes, now?.modRevision));
+      await writeFile(this.#path, withConflict(typed, now?.value ?? noBytes, now?.label));
       seen = now;
     }
   }
@@ -152,14 +152,14 @@ class EditSession {
   }
 
   /** Removes the final newline that editors add, if the value had none. */
-  async #typed(seen: KeyValue | undefined): Promise<Uint8Array> {
+  async #typed(seen: Version | undefined): Promise<Uint8Array> {
     const typed = await readFile(this.#path);
     const before = seen?.value ?? noBytes;
     const adds = typed.at(-1) === 0x0a && typed.at(-2) !== 0x0a && before.at(-1) !== 0x0a;
     return adds ? typed.subarray(0, -1) : typed;
   }
 
-  #faultOf(typed: Uint8Array, seen: KeyValue | undefined): string | undefined {
+  #faultOf(typed: Uint8Array, seen: Version | undefined): string | undefined {
     const text = Buffer.from(typed).toString();
     const marks = /^(?:<{7}|>{7}) .*/gm;
     const before: readonly string[] =
@@ -176,30 +176,18 @@ class EditSession {
     return undefined;
   }
 
-  /** "written", or the key's current state after a conflict. */
-  async #put(
-    value: Uint8Array,
-    seen: KeyValue | undefined,
-  ): Promise<"written" | KeyValue | undefined> {
-    const key = this.#key;
-    const ignoreLease = seen !== undefined;
-    const put: RequestOp = {
-      request: { kind: "requestPut", value: PutRequest.create({ key, value, ignoreLease }) },
-    };
-    const get: RequestOp = {
-      request: { kind: "requestRange", value: RangeRequest.create({ key }) },
-    };
-    const reply = await orFail(
-      this.#client.txn({ compare: [unchanged(key, seen)], success: [put], failure: [get] }),
-      undefined,
-      (text) => `${text} (your text is in ${this.#path})`,
-    );
-    if (reply.succeeded) {
-      this.#context.io.line(`written at revision ${reply.header?.revision ?? 0}`);
-      return "written";
+  /** Resolves with whether it was written, and not changed by others before. */
+  async #write(value: Uint8Array): Promise<boolean> {
+    const report = await this.#edited.write(value).catch((error: unknown) => {
+      if (error instanceof CommandError) {
+        error.message += ` (your text is in ${this.#path})`;
+      }
+      throw error;
+    });
+    if (report !== undefined) {
+      this.#context.io.line(report);
     }
-    const { response } = reply.responses[0] ?? {};
-    return response?.kind === "responseRange" ? response.value.kvs[0] : undefined;
+    return report !== undefined;
   }
 
   /** Without a terminal, `fault` fails the command, and a conflict keeps the file. */
@@ -221,16 +209,23 @@ class EditSession {
 }
 
 export const editVerbs: readonly Verb[] = [
-  {
-    name: "edit",
-    usage: "<key>",
-    doc: "Edit a value in $EDITOR, without overwriting changes that others make meanwhile",
-    examples: ["edit /app/config", "edit --editor='code --wait' /app/config"],
-    flags: [
-      valueFlag("editor", "Command to edit with", { default: "$VISUAL, $EDITOR or vi" }),
-      valueFlag("extension", "File extension for the editor, such as yaml"),
-      boolFlag("binary", "Edit a value even if it is not text"),
-    ],
-    run: edit,
-  },
+  withRedis(
+    {
+      name: "edit",
+      usage: "<key>",
+      doc: "Edit a value in $EDITOR, without overwriting changes that others make meanwhile",
+      examples: ["edit /app/config", "edit --editor='code --wait' /app/config"],
+      flags: [
+        valueFlag("editor", "Command to edit with", { default: "$VISUAL, $EDITOR or vi" }),
+        valueFlag("extension", "File extension for the editor, such as yaml"),
+        boolFlag("binary", "Edit a value even if it is not text"),
+      ],
+      run: (context, argv) => edit(context, argv, etcdKey(context.client, keyOf(argv))),
+    },
+    {
+      flagNames: ["editor", "extension", "binary"],
+      example: "edit --redis settings:7",
+      run: (context, argv, database) => edit(context, argv, redisKey(database, keyOf(argv))),
+    },
+  ),
 ];

@@ -30,6 +30,8 @@ import {
   type VerbFlag,
   valueFlag,
 } from "../../command-line/verb.ts";
+import { hintAtRedis, withRedis } from "../redis/access.ts";
+import { redisDel, redisGet, redisPut } from "../redis/keys.ts";
 
 const rangeFlags = [
   boolFlag("prefix", "All keys that begin with the key"),
@@ -129,7 +131,11 @@ async function get(context: Context, argv: Arguments): Promise<void> {
   if (isSet(argv, "stream")) {
     return printPieces(context, request, printer);
   }
-  printer.get(await orFail(context.client.range(request)));
+  const reply = await orFail(context.client.range(request));
+  printer.get(reply);
+  if (reply.count === 0) {
+    await hintAtRedis(context, request.key ?? emptyBytes, isSet(argv, "prefix"));
+  }
 }
 
 const putNeeds = "put command needs 1 argument and input from stdin or 2 arguments";
@@ -185,7 +191,11 @@ export function deleteRequest(argv: Arguments): Partial<DeleteRangeRequest> {
 async function del(context: Context, argv: Arguments): Promise<void> {
   const request = deleteRequest(argv);
   const printer = context.printer();
-  printer.del(await orFail(context.client.deleteRange(request)));
+  const reply = await orFail(context.client.deleteRange(request));
+  printer.del(reply);
+  if (reply.deleted === 0) {
+    await hintAtRedis(context, request.key ?? emptyBytes, isSet(argv, "prefix"));
+  }
 }
 
 async function compaction(context: Context, argv: Arguments): Promise<void> {
@@ -233,35 +243,44 @@ export const delFlags: readonly VerbFlag[] = [
 ];
 
 export const keyVerbs: readonly Verb[] = [
-  {
-    name: "get",
-    usage: "<key> [range_end]",
-    doc: "Print a key, or a range of keys",
-    examples: [
-      "get greeting",
-      "get /app/ --prefix --keys-only",
-      "get greeting --rev=7 -w json",
-      "get / --prefix --stream > all",
-    ],
-    flags: getFlags,
-    run: get,
-  },
-  {
-    name: "put",
-    usage: "<key> [value]",
-    doc: "Write a key; the value comes from standard input when it is not given",
-    examples: ["put greeting hello", "put greeting -- -5", "put picture < picture.png"],
-    flags: putFlags,
-    run: put,
-  },
-  {
-    name: "del",
-    usage: "<key> [range_end]",
-    doc: "Delete a key, or a range of keys",
-    examples: ["del greeting", "del /app/ --prefix --prev-kv"],
-    flags: delFlags,
-    run: del,
-  },
+  withRedis(
+    {
+      name: "get",
+      usage: "<key> [range_end]",
+      doc: "Print a key, or a range of keys",
+      examples: [
+        "get greeting",
+        "get /app/ --prefix --keys-only",
+        "get greeting --rev=7 -w json",
+        "get / --prefix --stream > all",
+      ],
+      flags: getFlags,
+      run: get,
+    },
+    redisGet,
+  ),
+  withRedis(
+    {
+      name: "put",
+      usage: "<key> [value]",
+      doc: "Write a key; the value comes from standard input when it is not given",
+      examples: ["put greeting hello", "put greeting -- -5", "put picture < picture.png"],
+      flags: putFlags,
+      run: put,
+    },
+    redisPut(({ io }, argv) => putRequest(argv, () => io.readStdin())),
+  ),
+  withRedis(
+    {
+      name: "del",
+      usage: "<key> [range_end]",
+      doc: "Delete a key, or a range of keys",
+      examples: ["del greeting", "del /app/ --prefix --prev-kv"],
+      flags: delFlags,
+      run: del,
+    },
+    redisDel,
+  ),
   {
     name: "compaction",
     usage: "<revision>",

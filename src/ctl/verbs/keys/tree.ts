@@ -1,4 +1,4 @@
-// tree prints keys as a tree, split at "/".
+// tree prints keys as a tree, split at a separator.
 
 import { prefixRange } from "../../../client/transport/index.ts";
 import {
@@ -15,6 +15,8 @@ import { bytesOf } from "../../terminal/raw-text.ts";
 import type { Paint } from "../../terminal/terminal.ts";
 import { numberFlag, type Verb, valueFlag } from "../../command-line/verb.ts";
 import { visible } from "../../output/visible.ts";
+import { hintAtRedis, type RedisVariant, withRedis } from "../redis/access.ts";
+import { listKeys } from "../redis/keys.ts";
 
 interface Branch {
   readonly name: string;
@@ -29,19 +31,48 @@ function branch(name: string): Branch {
   return { name, isKey: false, keys: 0, children: new Map() };
 }
 
-async function tree(context: Context, argv: Arguments): Promise<void> {
+function prefixOf(argv: Arguments): Uint8Array {
   const [prefix = "", ...rest] = positionals(argv);
   if (rest.length > 0) {
     throw new CommandError(exitCodes.badArguments, "tree takes at most one argument: a prefix");
   }
-  const separator = textFlag(argv, "separator") || "/";
+  return bytesOf(prefix);
+}
+
+async function tree(context: Context, argv: Arguments): Promise<void> {
+  const prefix = prefixOf(argv);
+  const request = { ...prefixRange(prefix), revision: wholeFlag(argv, "rev"), keysOnly: true };
+  async function* pages(): AsyncGenerator<Uint8Array[], void> {
+    for await (const { kvs } of readPages(context.client, request)) {
+      yield kvs.map(({ key }) => key);
+    }
+  }
+  if ((await printTree(context, argv, pages(), "/")) === 0) {
+    await hintAtRedis(context, prefix, true);
+  }
+}
+
+const redisTree: RedisVariant = {
+  flagNames: ["depth", "separator"],
+  example: "tree --redis --depth=2",
+  async run(context, argv, database) {
+    await printTree(context, argv, [await listKeys(context, database, prefixOf(argv))], ":");
+  },
+};
+
+/** The keys come in order. Resolves with their number. */
+async function printTree(
+  context: Context,
+  argv: Arguments,
+  pages: AsyncIterable<readonly Uint8Array[]> | Iterable<readonly Uint8Array[]>,
+  usualSeparator: string,
+): Promise<number> {
+  const separator = textFlag(argv, "separator") || usualSeparator;
   const depth = wholeFlag(argv, "depth", Number.MAX_SAFE_INTEGER);
-  const start = bytesOf(prefix);
-  const root = branch(visible(start));
+  const root = branch(visible(prefixOf(argv)));
   using progress = context.progress("reading keys");
-  const request = { ...prefixRange(start), revision: wholeFlag(argv, "rev"), keysOnly: true };
-  for await (const page of readPages(context.client, request)) {
-    for (const { key } of page.kvs) {
+  for await (const keys of pages) {
+    for (const key of keys) {
       add(root, visible(key).slice(root.name.length), separator, depth);
     }
     progress.count(root.keys, "keys");
@@ -49,7 +80,7 @@ async function tree(context: Context, argv: Arguments): Promise<void> {
   progress.end();
   if (context.format === "json") {
     context.io.line(goJson(asJson(root)));
-    return;
+    return root.keys;
   }
   const { paint } = context.io.terminal.output;
   context.io.line(heading(root, paint));
@@ -57,6 +88,7 @@ async function tree(context: Context, argv: Arguments): Promise<void> {
     context.io.line(line);
     await context.io.flush();
   }
+  return root.keys;
 }
 
 /** Below `depth` only the count grows. */
@@ -107,16 +139,19 @@ function asJson({ name, isKey, keys, children }: Branch): JsonBranch {
 }
 
 export const treeVerbs: readonly Verb[] = [
-  {
-    name: "tree",
-    usage: "[prefix]",
-    doc: "Print keys as a tree",
-    examples: ["tree", "tree --depth=2 /registry/", "tree --separator=. app."],
-    flags: [
-      numberFlag("depth", "Levels to print; keys below them are counted"),
-      valueFlag("separator", "Separator of the levels", { default: "/" }),
-      numberFlag("rev", "As of this revision"),
-    ],
-    run: tree,
-  },
+  withRedis(
+    {
+      name: "tree",
+      usage: "[prefix]",
+      doc: "Print keys as a tree",
+      examples: ["tree", "tree --depth=2 /registry/", "tree --separator=. app."],
+      flags: [
+        numberFlag("depth", "Levels to print; keys below them are counted"),
+        valueFlag("separator", "Separator of the levels", { default: "/, or : with --redis" }),
+        numberFlag("rev", "As of this revision"),
+      ],
+      run: tree,
+    },
+    redisTree,
+  ),
 ];

@@ -22,6 +22,8 @@ import { goQuote, goQuoteText } from "../../output/go-text.ts";
 import { quotedWords } from "../../terminal/quoted-words.ts";
 import { bytesOf } from "../../terminal/raw-text.ts";
 import { boolFlag, numberFlag, type Verb, type VerbFlag } from "../../command-line/verb.ts";
+import { keyOf, type RedisVariant, withRedis } from "../redis/access.ts";
+import { changesOf } from "../redis/keys.ts";
 
 function bad(message: string): CommandError {
   return new CommandError(exitCodes.badArguments, message);
@@ -76,7 +78,11 @@ function requestOf(words: readonly string[], argv: Arguments): Partial<WatchCrea
 }
 
 /** Prints events until the watch fails. */
-async function follow(context: Context, watcher: Watcher, command: readonly string[]) {
+async function follow(
+  context: Context,
+  watcher: AsyncIterable<WatchResponse>,
+  command: readonly string[],
+) {
   const printer = context.printer();
   try {
     for await (const reply of watcher) {
@@ -210,20 +216,33 @@ const watchFlags: readonly VerbFlag[] = [
   boolFlag("progress-notify", "Print the revision from time to time when there are no events"),
 ];
 
-export const watchVerbs: readonly Verb[] = [
-  {
-    name: "watch",
-    usage: "[key [range_end]] [-- command [arguments]]",
-    doc:
-      "Print changes as they happen; a command is run for each, with ETCD_WATCH_EVENT_TYPE, _KEY, " +
-      "_VALUE and _REVISION",
-    examples: [
-      "watch /app/ --prefix",
-      "watch greeting --rev=1 --prev-kv",
-      `watch config -- sh -c 'echo "$ETCD_WATCH_KEY changed"'`,
-      "watch -i",
-    ],
-    flags: [...watchFlags, boolFlag("interactive", "Read watches from lines", { short: "i" })],
-    run: watch,
+const redisWatch: RedisVariant = {
+  flagNames: ["prefix"],
+  example: "watch --redis session: --prefix",
+  async run(context, argv, database) {
+    const [words = [], command = []] = partsOf(context, argv);
+    const changes = changesOf(context, database, keyOf("watch", words), isSet(argv, "prefix"));
+    await follow(context, changes, command);
   },
+};
+
+export const watchVerbs: readonly Verb[] = [
+  withRedis(
+    {
+      name: "watch",
+      usage: "[key [range_end]] [-- command [arguments]]",
+      doc:
+        "Print changes as they happen; a command is run for each, with ETCD_WATCH_EVENT_TYPE, _KEY, " +
+        "_VALUE and _REVISION",
+      examples: [
+        "watch /app/ --prefix",
+        "watch greeting --rev=1 --prev-kv",
+        `watch config -- sh -c 'echo "$ETCD_WATCH_KEY changed"'`,
+        "watch -i",
+      ],
+      flags: [...watchFlags, boolFlag("interactive", "Read watches from lines", { short: "i" })],
+      run: watch,
+    },
+    redisWatch,
+  ),
 ];
