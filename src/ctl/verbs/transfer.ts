@@ -33,6 +33,8 @@ const allowStaleFlag = boolFlag(
 );
 
 const redisFlags = [
+  boolFlag("prune", "Afterwards delete the keys and libraries that the source does not have"),
+  boolFlag("verify", "Write nothing, but compare the values and expiries of all keys"),
   boolFlag("allow-shard", "Take one node of a Redis Cluster, which has only some of the keys"),
   boolFlag("allow-eviction", "Go on although the cluster evicts keys to make room"),
   boolFlag("skip-unsupported", "Leave out values and libraries of Redis that cannot be imported"),
@@ -221,6 +223,7 @@ export const transferVerbs: readonly Verb[] = [
       "import app.jsonl",
       "export /app/ | quoratectl --endpoints=other:2379 import",
       "import --redis dump.rdb",
+      "import --redis --verify dump.rdb",
       "import --redis redis://user:password@10.0.0.9:6379/0",
       "import --dynamodb --schema=table.json AWSDynamoDB/01693685827463-2d8752fd",
       "import --dynamodb --table=Orders https://dynamodb.eu-west-1.amazonaws.com",

@@ -318,6 +318,21 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     expect(await target.dbsize()).toBe(0);
   });
 
+  it("verifies an import, whatever forms Redis has for its values", async () => {
+    const address = `redis://127.0.0.1:${server.port}`;
+    await save(file);
+    expect(await importing("--prune", address)).toMatchObject({ exit: 0 });
+    for (const from of [address, file]) {
+      expect(await importing("--verify", from)).toEqual({
+        exit: 0,
+        out: "25 keys compared, no difference\n",
+        err: "",
+      });
+    }
+    await target.flushall();
+    await target.function("FLUSH");
+  });
+
   it("writes nothing if a value cannot be read, unless it is to be left out", async () => {
     // A module's value and a string, without a checksum.
     const keys = "\u0007\u0001m\u0001\0\0\u0001k\u0001v";

@@ -10,7 +10,7 @@ import { CommandError, exitCodes } from "../../command-line/failure.ts";
 import { checkFileKind } from "../file-check.ts";
 import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connection.ts";
 import { exportRedis } from "./redis-export.ts";
-import { RedisImport } from "./redis-import.ts";
+import { type ImportRun, RedisImport } from "./redis-import.ts";
 import {
   keysOfFile,
   parseRedisUrl,
@@ -19,12 +19,19 @@ import {
   type RedisUrl,
 } from "./redis-source.ts";
 import { createSpool } from "../spool.ts";
+import { RedisComparison } from "./redis-comparison.ts";
 
 /** A source server is checked for writes after this many keys. */
 const keysBetweenChecks = 1_000;
 
 const saveHint = "start Redis on the append-only files, and import what its SAVE writes";
 const shardHint = "import one node of each shard, with --allow-shard";
+
+/** Pruning after one shard would delete the keys of the others. */
+const exclusions = {
+  prune: ["allow-shard", "skip-existing", "dry-run", "verify"],
+  verify: ["skip-existing", "dry-run"],
+};
 
 export async function importRedis(
   context: Context,
@@ -40,9 +47,18 @@ export async function importRedis(
         : `--${useless} cannot be used with --redis`,
     );
   }
+  for (const [flag, others] of Object.entries(exclusions)) {
+    const other = others.find((name) => isSet(argv, flag) && isSet(argv, name));
+    if (other !== undefined) {
+      throw new CommandError(exitCodes.badArguments, `--${flag} cannot be used with --${other}`);
+    }
+  }
   const url = parseRedisUrl(source);
   using target = isSet(argv, "dry-run") ? undefined : await connectToCluster(context.connection);
-  const run = new RedisImport(context, argv, target);
+  const run =
+    target !== undefined && isSet(argv, "verify")
+      ? new RedisComparison(context, argv, target, url?.databaseIndex)
+      : new RedisImport(context, argv, target, url?.databaseIndex);
   if (url === undefined) {
     await checkIsSavedFile(source);
     await importFile(run, source, undefined);
@@ -78,7 +94,7 @@ async function checkIsSavedFile(path: string): Promise<void> {
 
 /** Read twice, so that corruption shows before the first key is written. */
 async function importFile(
-  run: RedisImport,
+  run: ImportRun,
   path: string,
   databaseIndex: number | undefined,
 ): Promise<void> {
@@ -95,7 +111,7 @@ async function importFile(
     run.refuseUnless("allow-shard", `${path} is of one node of a Redis Cluster`, shardHint);
   }
   const keys = inDatabase(keysOfFile(path), databaseIndex);
-  await run.write(extras.libraries, keys, extras.hasBlessedKeys === true);
+  await run.complete(extras.libraries, keys, extras.hasBlessedKeys === true);
 }
 
 async function* inDatabase(
@@ -112,7 +128,7 @@ async function* inDatabase(
 /** Another Quorate cluster exports a consistent snapshot, whatever is written meanwhile. */
 async function importMember(
   context: Context,
-  run: RedisImport,
+  run: ImportRun,
   member: RedisConnection,
   url: RedisUrl,
 ): Promise<void> {
@@ -139,7 +155,7 @@ async function importMember(
 /** It is read twice too, and must not change from the first key to the last. */
 async function importServer(
   context: Context,
-  run: RedisImport,
+  run: ImportRun,
   connection: RedisConnection,
   { name, databaseIndex }: RedisUrl,
 ): Promise<void> {
@@ -181,5 +197,5 @@ async function importServer(
     await checkUnchanged();
   }
   await run.check(keys());
-  await run.write(libraries, keys(), false);
+  await run.complete(libraries, keys(), false);
 }

@@ -17,7 +17,9 @@ import {
   unreadBytesMax,
   writeInParts,
 } from "./redis-large-values.ts";
-import type { RedisKey, RedisLibraryCode } from "./redis-source.ts";
+import { databasesMax, librariesOf, type RedisKey, type RedisLibraryCode } from "./redis-source.ts";
+import { librariesByName, Surplus } from "./redis-surplus.ts";
+import { RedisDatabase } from "./redis-database.ts";
 
 /** `key` is the name at the destination; `dumped` is the payload of RESTORE. */
 interface Entry extends Pick<RedisKey, "databaseIndex" | "key" | "deadlineMs"> {
@@ -30,7 +32,6 @@ type Batch = [Entry, ...Entry[]];
 const batchKeysMax = 1_000;
 const batchBytesMax = 1024 * 1024;
 
-const databasesMax = 16;
 const stringBytesMax = 512 * 1024 * 1024;
 const requestBytesMax = 60 * 1024 * 1024;
 const stringTooLong = "a string may have 512 MiB at most, or 64 MiB during an upgrade";
@@ -39,7 +40,7 @@ const evictionHint =
   "raise maxmemory, or set maxmemory-policy to noeviction; --allow-eviction imports all the same";
 
 /** Flags that accept a loss of data. */
-type LossFlag = "allow-stale" | "allow-shard" | "allow-eviction" | "skip-unsupported";
+export type LossFlag = "allow-stale" | "allow-shard" | "allow-eviction" | "skip-unsupported";
 
 const tooLarge = "ERR request is too large";
 
@@ -48,7 +49,23 @@ function isTooMuch({ text }: RedisRefusal): boolean {
   return text.startsWith(tooLarge) || /^ERR too (?:many elements|much work)/.test(text);
 }
 
-export class RedisImport {
+/** What is done with a source (redis-import-sources.ts), in this order. */
+export interface ImportRun {
+  readonly prefixes: KeyPrefixes;
+  /** Throws CommandError. */
+  refuseUnless(flag: LossFlag, text: string, hint: string): void;
+  check(keys: AsyncIterable<RedisKey>): Promise<void>;
+  /** `keys` reads the source again. */
+  complete(
+    libraries: readonly RedisLibraryCode[],
+    keys: AsyncIterable<RedisKey>,
+    hasBlessedKeys: boolean,
+  ): Promise<void>;
+  /** Prints the summary. Throws CommandError if something is amiss. */
+  finish(): void;
+}
+
+export class RedisImport implements ImportRun {
   readonly #argv: Arguments;
   readonly #context: Context;
   readonly prefixes: KeyPrefixes;
@@ -56,7 +73,11 @@ export class RedisImport {
   /** Undefined when nothing is to be written. */
   readonly #target: RedisConnection | undefined;
   readonly #interruption: AbortSignal;
+  /** Only for --prune. */
+  readonly #surplus: Surplus | undefined;
   #databaseIndex = 0;
+  #pruned = 0;
+  #prunedLibraries = 0;
   #imported = 0;
   #importedLibraries = 0;
   #failedLibraries = 0;
@@ -68,16 +89,21 @@ export class RedisImport {
   #checked = 0;
   #totalBytes = 0;
 
-  constructor(context: Context, argv: Arguments, target: RedisConnection | undefined) {
+  constructor(
+    context: Context,
+    argv: Arguments,
+    target: RedisConnection | undefined,
+    databaseIndex: number | undefined,
+  ) {
     this.#argv = argv;
     this.#context = context;
     this.prefixes = new KeyPrefixes(argv);
     this.#skipsExisting = isSet(argv, "skip-existing");
     this.#target = target;
+    this.#surplus = isSet(argv, "prune") ? new Surplus(this.prefixes, databaseIndex) : undefined;
     this.#interruption = context.io.interruption();
   }
 
-  /** Throws CommandError. */
   refuseUnless(flag: LossFlag, text: string, hint: string): void {
     if (!isSet(this.#argv, flag)) {
       const written = this.#imported > 0 ? `; ${this.#imported} keys were written before` : "";
@@ -135,7 +161,7 @@ export class RedisImport {
   }
 
   /** The second pass, unless this is a dry run. */
-  async write(
+  async complete(
     libraries: readonly RedisLibraryCode[],
     keys: AsyncIterable<RedisKey>,
     hasBlessedKeys: boolean,
@@ -161,6 +187,31 @@ export class RedisImport {
       await this.#write(target, batch);
       await this.#refuseEviction(eviction, 0);
     }
+    if (this.#surplus !== undefined) {
+      await this.#prune(target, this.#surplus, libraries);
+    }
+  }
+
+  /** Last, so that an import which fails has deleted nothing. */
+  async #prune(
+    target: RedisConnection,
+    surplus: Surplus,
+    libraries: readonly RedisLibraryCode[],
+  ): Promise<void> {
+    this.#refuseFailures("; nothing was pruned");
+    for await (const { database, keys } of surplus.keys(this.#context, target)) {
+      this.#pruned += await database.delete(keys);
+    }
+    // The source may have hidden its libraries then.
+    if (surplus.hasLibraries && !isSet(this.#argv, "skip-unsupported")) {
+      const kept = librariesByName(libraries);
+      const others = [...librariesByName(await librariesOf(target)).keys()].filter(
+        (name) => !kept.has(name),
+      );
+      const database = await RedisDatabase.select(target, 0);
+      await database.runAll(others.map((name) => ["FUNCTION", "DELETE", name]));
+      this.#prunedLibraries = others.length;
+    }
   }
 
   async #refuseEviction(eviction: EvictionCheck, comingBytes: number): Promise<void> {
@@ -179,7 +230,7 @@ export class RedisImport {
     for await (const found of keys) {
       failIfInterrupted(this.#interruption);
       progress.count(++seen, "keys", this.#total);
-      const entry = this.#entryOf(found, true);
+      const entry = this.#entryOf(found, true, this.#surplus);
       if (entry === undefined) {
         continue;
       }
@@ -197,7 +248,6 @@ export class RedisImport {
     yield* batch === undefined ? [] : [batch];
   }
 
-  /** Prints the summary. Fails with CommandError if keys are missing and no flag allowed that. */
   finish(): void {
     const isTrial = this.#target === undefined;
     const imported = countText(isTrial ? this.#checked : this.#imported, this.#importedLibraries);
@@ -205,8 +255,12 @@ export class RedisImport {
     const expired = this.#expired > 0 ? `, ${this.#expired} left out: they have expired` : "";
     const failures = this.#failed + this.#failedLibraries;
     const failed = failures > 0 ? `, ${failures} left out: they cannot be imported` : "";
+    const pruned =
+      this.#surplus === undefined
+        ? ""
+        : `, ${countText(this.#pruned, this.#prunedLibraries)} pruned`;
     const verb = isTrial ? "would be imported" : "imported";
-    this.#context.io.line(`${imported} ${verb}${skipped}${expired}${failed}`);
+    this.#context.io.line(`${imported} ${verb}${skipped}${expired}${failed}${pruned}`);
     this.#refuseFailures("");
   }
 
@@ -225,6 +279,7 @@ export class RedisImport {
   #entryOf(
     { databaseIndex, deadlineMs, ...found }: RedisKey,
     namesFailure: boolean,
+    surplus?: Surplus,
   ): Entry | undefined {
     const key = this.prefixes.rename(found.key);
     if (key === undefined) {
@@ -234,6 +289,7 @@ export class RedisImport {
       this.#expired++;
       return undefined;
     }
+    surplus?.note(databaseIndex, key);
     const dumped = found.dumped();
     if (dumped === undefined) {
       if (namesFailure) {
@@ -339,6 +395,6 @@ export function countText(keys: number, libraries: number): string {
   return `${keys} keys${libraries === 0 ? "" : ` and ${libraries} ${word} of functions`}`;
 }
 
-function nameOf({ databaseIndex, key }: Pick<Entry, "databaseIndex" | "key">): string {
+export function nameOf({ databaseIndex, key }: Pick<Entry, "databaseIndex" | "key">): string {
   return `key ${visible(key)} of database ${databaseIndex}`;
 }

@@ -18,6 +18,8 @@ export interface RedisKey {
   dumped(): Uint8Array | undefined;
 }
 
+export const databasesMax = 16;
+
 /** The code of a library of functions; undefined for one that is too long. */
 export type RedisLibraryCode = Uint8Array | undefined;
 
@@ -114,6 +116,14 @@ export async function informationOf(
     .toString()
     .matchAll(/^(\w+):(.*)$/gm);
   return new Map(lines.map(([, name = "", value = ""]) => [name, value]));
+}
+
+/** Of the cluster. Rejects with CommandError for a user who may not ask. */
+export function librariesOf(member: RedisConnection): Promise<readonly RedisLibraryCode[]> {
+  const keys = new RedisServerKeys(member, "the cluster", new AbortController().signal);
+  return keys.libraries((text) => {
+    throw new CommandError(exitCodes.error, text, "give the user +function|dump");
+  });
 }
 
 interface Doubt {
