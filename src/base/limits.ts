@@ -18,6 +18,8 @@ export const leaseTtlSecondsMax = 9_000_000_000;
  * maxGapBetweenApplyAndCommitIndex).
  */
 export const applyBacklogEntriesMax = 5_000;
+/** How long others wait for a member that computes: more than the largest Redis command takes. */
+export const busyMsMax = 120_000;
 /** The default minimum of a member's memory for caches, bytes. */
 export const memoryBudgetBytesDefault = 256 * 1024 * 1024;
 /** Longest delay of Node.js' timers, some 25 days. A longer one would fire at once. */

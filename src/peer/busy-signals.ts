@@ -6,7 +6,7 @@
 // take only one write in a tick of the event loop.
 
 import { Worker } from "node:worker_threads";
-import { idToHex, type MemberId } from "../base/index.ts";
+import { busyMsMax, idToHex, type MemberId } from "../base/index.ts";
 import {
   type Closing,
   runBusySignalThread,
@@ -17,8 +17,6 @@ import { encodeHello } from "./framing.ts";
 import { helloTo, type LinkContext } from "./link-context.ts";
 import type { Route } from "./transport.ts";
 
-/** Several times what the longest command takes on a slow machine. */
-const busyMsMax = 30_000;
 const redialMs = 1_000;
 
 /** A link for messages that the other member has accepted. */

@@ -110,11 +110,11 @@ test("nobody sees half of a union or a removal of a million members", async () =
       await setTimeout(50);
     }
   })();
-  await expect.poll(() => seen.size).toBe(1);
+  await expect.poll(() => seen.size, { timeout: 120_000 }).toBe(1);
   expect(await atLeader.zunionstore("union", 2, "set", "late")).toBe(size + 1);
   expect(await atLeader.zremrangebyrank("union", 300_000, 699_999)).toBe(400_000);
   expect(await atLeader.ltrim("list", 200_000, 799_999)).toBe("OK");
-  await expect.poll(() => seen).toContain("600001 600000");
+  await expect.poll(() => seen, { timeout: 120_000 }).toContain("600001 600000");
   work.abort();
   await reading;
   const states = ["0 1000000", "1000001 1000000", "600001 1000000", "600001 600000"];

@@ -7,15 +7,15 @@
 // It never stops permanently, so a lease that nobody renews ends under any load: where stalls
 // follow each other, each tick of the event loop between them is a chance to renew, and counts.
 
-import type { Clock } from "../../base/index.ts";
+import { busyMsMax, type Clock } from "../../base/index.ts";
 
 /**
  * A tick that is later than this has waited for a stall. Ticks of the event loop under load are
  * shorter.
  */
 const lateMsMax = 100;
-/** One member may be busy all the time. */
-const rateWhileOtherIsBusy = 0.1;
+/** The longest command counts as a second, half the shortest lease. A member may always be busy. */
+const rateWhileOtherIsBusy = 1_000 / busyMsMax;
 
 export class AvailableTime {
   readonly #clock: Pick<Clock, "monotonicMs">;

@@ -1,7 +1,7 @@
 // A lease lasts its TTL from any renewal, so lease time must never outrun the clock.
 
 import { expect, it } from "vitest";
-import { SeededRng } from "../../../src/base/index.ts";
+import { busyMsMax, SeededRng } from "../../../src/base/index.ts";
 import { AvailableTime } from "../../../src/node/leases/available-time.ts";
 import { chosenSeed } from "../../support/seed.ts";
 
@@ -36,4 +36,14 @@ it("counts nothing of a single stall, and a little of each further one in a row"
   const { pass } = start();
   const gapsMs = [100, 100, 5_000, 100, 5_000, 5_000, 5_000];
   expect(gapsMs.map(pass)).toEqual([100, 100, 0, 100, 0, 200, 200]);
+});
+
+it("outlasts the longest command of another member with the shortest lease, and yet passes", () => {
+  const { time, pass } = start();
+  let passedMs = 0;
+  for (let ms = 0; ms < busyMsMax; ms += tickMs) {
+    time.onOtherBusy();
+    passedMs += pass(tickMs);
+  }
+  expect(passedMs).toBeCloseTo(1_000);
 });

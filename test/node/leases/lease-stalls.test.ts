@@ -2,7 +2,7 @@
 // ends under any load.
 
 import { expect, test, vi } from "vitest";
-import { type LeaseId, toLeaseId } from "../../../src/base/index.ts";
+import { busyMsMax, type LeaseId, toLeaseId } from "../../../src/base/index.ts";
 import type { QuorateNode } from "../../../src/node/index.ts";
 import { ReadIndex } from "../../../src/node/reads/read-index.ts";
 import { LeaseGrantRequest } from "../../../src/wire/index.ts";
@@ -93,7 +93,7 @@ test("a lease waits for a renewal that lies in a busy follower", async () => {
   const { follower } = cluster;
   await keepBusy(cluster, follower, 500);
   const answers = renew(follower);
-  await keepBusy(cluster, follower, 6_000);
+  await keepBusy(cluster, follower, 60_000);
   follower.process?.resume();
   await cluster.run(2_500);
   expect(answers).toEqual([3]);
@@ -102,7 +102,7 @@ test("a lease waits for a renewal that lies in a busy follower", async () => {
 
 test("a follower that is always busy holds up no lease for good, a dead one not at all", async () => {
   const busy = await clusterWithLeases(3);
-  await keepBusy(busy, busy.follower, 35_000);
+  await keepBusy(busy, busy.follower, 3 * busyMsMax);
   expect(liveLeases(busy)).toEqual([]);
   const dead = await clusterWithLeases(3);
   dead.world.kill(dead.follower, false);

@@ -23,12 +23,20 @@ test("after a process pause there are some seconds of grace", () => {
 
 test("whoever is late at every check gives those up who wait all the same", () => {
   const times = Array.from({ length: 20 }, (_, at) => at * 2_500);
-  expect(check(...times).filter((isRecent) => !isRecent).length).toBeGreaterThan(5);
+  const deadlines = new RequestDeadlines({ monotonicMs: () => 0 }, 1_000);
+  expect(times.map((nowMs) => deadlines.overdueMs(nowMs)).slice(2)).toEqual(times.slice(1, -1));
 });
 
 test("while another member is busy, only what is long overdue is given up", () => {
   const deadlines = new RequestDeadlines({ monotonicMs: () => 0 }, 1_000);
-  deadlines.onOtherBusy(100_000);
-  const times = [100_000, 101_500, 103_000];
-  expect(times.map((nowMs) => deadlines.overdueMs(nowMs))).toEqual([70_000, 71_500, 103_000]);
+  deadlines.onOtherBusy(200_000);
+  const times = [200_000, 201_500, 203_000];
+  expect(times.map((nowMs) => deadlines.overdueMs(nowMs))).toEqual([80_000, 81_500, 203_000]);
+});
+
+test("a request that came between two long commands is not given up behind the second", () => {
+  const deadlines = new RequestDeadlines({ monotonicMs: () => 20_500 }, 1_000);
+  [0, 20_000, 20_500].forEach((nowMs) => deadlines.overdueMs(nowMs));
+  expect(deadlines.overdueMs(40_000)).toBeLessThan(deadlines.deadlineMs());
+  expect([41_500, 43_000].map((nowMs) => deadlines.overdueMs(nowMs)).at(-1)).toBe(43_000);
 });
