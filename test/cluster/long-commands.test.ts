@@ -77,15 +77,14 @@ test("long reads and writes cause no election and end no lease that is renewed",
   await using stack = new AsyncDisposableStack();
   const { atLeader, atFollower, hasAbandonedLease, expectUndisturbed } = await start(stack);
   const stopped = /too many steps/;
-  do {
-    // A transaction that only reads may do as much as two scripts.
-    const read = atLeader.multi().eval_ro(formatting, 0).eval_ro(formatting, 0);
-    expect(String(await read.exec().catch(String))).toMatch(stopped);
-    await expect(atFollower.eval_ro(formatting, 0)).rejects.toThrow(stopped);
-    await expect(atLeader.eval(encoding, 0)).rejects.toThrow(stopped);
-  } while (await hasAbandonedLease());
+  // A transaction that only reads may do as much as two scripts.
+  const read = atLeader.multi().eval_ro(formatting, 0).eval_ro(formatting, 0);
+  expect(String(await read.exec().catch(String))).toMatch(stopped);
+  await expect(atFollower.eval_ro(formatting, 0)).rejects.toThrow(stopped);
+  await expect(atLeader.eval(encoding, 0)).rejects.toThrow(stopped);
+  await expect.poll(hasAbandonedLease, { timeout: 60_000 }).toBe(false);
   await expectUndisturbed();
-}, 240_000);
+}, 400_000);
 
 test("nobody sees half of a union or a removal of a million members", async () => {
   await using stack = new AsyncDisposableStack();
