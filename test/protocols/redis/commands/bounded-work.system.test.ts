@@ -12,6 +12,7 @@ import { KeySpace, Work } from "../../../../src/state/keyspace/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
+import { limitSteps } from "../support/lowered-work.ts";
 
 const stopped = "ERR the script was stopped: it takes too many steps";
 
@@ -152,12 +153,13 @@ describe("what Lua does within one instruction", () => {
 });
 
 describe("the work of commands", () => {
+  limitSteps(50_000_000);
   const big = "redis.call('set', 'b', ('x'):rep(1e6))";
   const sparse = "redis.call('setbit', 'b', 5e8, 1)";
   const small = (words: string): string => `for i = 1, 120 do redis.call(${words}) end`;
   const fat = (words: string): string =>
     `local v = ('x'):rep(5e5) for i = 1, 20 do redis.call(${words}) end`;
-  const often = (words: string): string => `for i = 1, 1e6 do redis.pcall(${words}) end`;
+  const often = (words: string): string => `for i = 1, 1e5 do redis.pcall(${words}) end`;
   const many = (word: string): string => `local t = {} for i = 1, 5000 do t[i] = ${word} end `;
   const huge = "local v = ('x'):rep(1e7) ";
 
@@ -238,7 +240,7 @@ describe("the work of commands", () => {
   });
 
   it("ends a transaction for which its scripts have left no time", () => {
-    const line = evalOf("for i = 1, 750000 do redis.call('ping') end return 1");
+    const line = evalOf("for i = 1, 75000 do redis.call('ping') end return 1");
     const commands = [line, line, line, commandOf("DBSIZE")];
     expect(apply(new CommandWorld(), { commands }).replies).toEqual(commands.map(() => exhausted));
   });

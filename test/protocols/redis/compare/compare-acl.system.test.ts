@@ -25,13 +25,16 @@ const fixedRules = (
 ).split(" ");
 const userRules = "on OFF nopass resetpass >a >b <a clearselectors reset #00".split(" ");
 
+/** Redis 7 has neither of the two. */
+const categories = allCategories.filter((name) => name !== "json" && name !== "bloom");
+
 function drawSelectorRule(rng: SeededRng, lines: readonly CommandLine[]): string {
   const [name, key = ""] = pick(rng, lines);
   const sign = pick(rng, ["+", "+", "-"]);
   const letters = key.replace(/\W/g, "") || "a";
   const pattern = pick(rng, [letters, `${letters[0]}*`, `*${letters.at(-1)}`, "?*", "[a-k]*"]);
   const keyRule = pick(rng, ["~", "%R~", "%w~", "%WR~"]) + pattern;
-  const category = `${sign}@${pick(rng, [...allCategories])}`;
+  const category = `${sign}@${pick(rng, categories)}`;
   return pick(rng, [sign + name, category, keyRule, keyRule, pick(rng, fixedRules)]);
 }
 

@@ -5,7 +5,7 @@ import { afterAll, beforeAll } from "vitest";
 import { newestFeatureLevel } from "../../../../src/base/index.ts";
 import { writeLimitsAt } from "../../../../src/protocols/redis/commands/limits.ts";
 
-/** For all tests of the file. */
+/** For all tests of the file or the suite. */
 export function limitSteps(steps: number): void {
   const limits = writeLimitsAt(newestFeatureLevel);
   const usual = { ...limits };
