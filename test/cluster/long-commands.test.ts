@@ -84,7 +84,7 @@ test("long reads and writes cause no election and end no lease that is renewed",
   await expect(atLeader.eval(encoding, 0)).rejects.toThrow(stopped);
   await expect.poll(hasAbandonedLease, { timeout: 60_000 }).toBe(false);
   await expectUndisturbed();
-}, 400_000);
+}, 240_000);
 
 test("nobody sees half of a union or a removal of a million members", async () => {
   await using stack = new AsyncDisposableStack();

@@ -100,7 +100,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "redis script found": 3_000,
   "redis script missed": 800,
   "redis script failed": 200,
-  "redis script tried again": 500,
+  "redis script tried again": 1_000,
   "redis scripts flushed": 80,
   "redis pipeline answered in parts": 100,
   "redis transactions answered in parts": 30,

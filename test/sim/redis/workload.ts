@@ -18,7 +18,7 @@ const clients = 2;
 const thinkMsMin = 100;
 /** The numbers of those that run scripts. Each run costs every member more than other commands. */
 const scriptClients = [4, 5];
-const scriptThinkMsMin = 400;
+const scriptThinkMsMin = 200;
 /** The numbers of those that use streams and unions, and of the one with keys of its own. */
 const furtherClients = [6, 7];
 const ownerClient = 9;

@@ -85,4 +85,4 @@ it("executes commands as release 0.2 does at its feature level", async () => {
     return `${line}\n`;
   });
   await expect(lines.join("")).toMatchFileSnapshot(file);
-}, 120_000);
+}, 30_000);
