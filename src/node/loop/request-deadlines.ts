@@ -1,12 +1,12 @@
-// Sets the deadlines of requests and decides which are overdue. After a process pause, and while
-// another member is busy, requests get a grace period, since their answers may be on the way.
+// Sets the deadlines of requests and decides which are overdue. While this member or another is
+// busy, and for a grace period afterwards, requests wait as long as the longest command may take.
 
 import { busyMsMax, type Clock } from "../../base/index.ts";
 
 /** As in etcd; two election timeouts are added. */
 const requestTimeoutMs = 5_000;
-/** A gap this long between two checks is a process pause. */
-const pauseMsMin = 2_000;
+/** A gap this long between two checks is a pause of this member, whatever its cause. */
+const pauseMsMin = 1_000;
 /** Enough to reconnect links and to resend what was lost on them. */
 const graceMs = 3_000;
 
@@ -15,8 +15,6 @@ export class RequestDeadlines {
   readonly #timeoutMs: number;
   #checkedAtMs = Number.POSITIVE_INFINITY;
   #graceEndsMs = Number.NEGATIVE_INFINITY;
-  #sparedAfterMs = Number.NEGATIVE_INFINITY;
-  #otherBusyAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Pick<Clock, "monotonicMs">, electionTimeoutMs: number) {
     this.#clock = clock;
@@ -29,27 +27,16 @@ export class RequestDeadlines {
   }
 
   onOtherBusy(nowMs: number): void {
-    this.#otherBusyAtMs = nowMs;
+    this.#graceEndsMs = nowMs + graceMs;
   }
 
   /** Requests with this deadline or an earlier one have timed out. Call several times a second. */
   overdueMs(nowMs: number): number {
-    this.#notePause(nowMs);
-    // It may be busy all the time, and not be what a request waits for.
-    const overdueMs = nowMs < this.#otherBusyAtMs + graceMs ? nowMs - busyMsMax : nowMs;
-    return nowMs < this.#graceEndsMs ? Math.min(overdueMs, this.#sparedAfterMs) : overdueMs;
-  }
-
-  /**
-   * A pause within the grace of another spares only what became due during it. So requests outlast
-   * two long commands in a row, and time out even if every check is late.
-   */
-  #notePause(nowMs: number): void {
     if (nowMs - this.#checkedAtMs > pauseMsMin) {
-      const hadGrace = this.#checkedAtMs < this.#graceEndsMs;
-      this.#sparedAfterMs = hadGrace ? this.#checkedAtMs : Number.NEGATIVE_INFINITY;
       this.#graceEndsMs = nowMs + graceMs;
     }
     this.#checkedAtMs = nowMs;
+    // A member may be busy all the time, and not with what a request waits for.
+    return nowMs < this.#graceEndsMs ? nowMs - busyMsMax : nowMs;
   }
 }
