@@ -150,8 +150,8 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   readonly memcachedOnClientUrls: boolean;
   /** And DynamoDB clients, where they serve HTTP. */
   readonly dynamoDbOnClientUrls: boolean;
-  /** Redis clients are shown a single master, whichever member they ask. */
-  readonly redisStandalone: boolean;
+  /** What kind of server Redis clients are shown. */
+  readonly redisTopology: "standalone" | "any" | "cluster";
   readonly grpcServer: "direct" | "grpc-js";
   /** The etcd version that clients are told, bare x.y.z. */
   readonly emulatedVersion: string;

@@ -57,7 +57,7 @@ export function makeKeyspaceFrontEnds(
           largeReplies,
         }),
         writeBytesMax: config.operationSizeBytesMax,
-        isStandalone: config.redisStandalone,
+        topologyMode: config.redisTopology,
         listeners: redisListenersOf(config),
       })
     : undefined;

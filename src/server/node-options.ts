@@ -217,7 +217,7 @@ const fixed = {
   jsonGateway: true,
   dashboard: "on",
   redisOnClientUrls: true,
-  redisStandalone: false,
+  redisTopology: "any",
   dataQuotaBytes: undefined,
   evictionPolicy: "noeviction",
   memcachedOnClientUrls: true,

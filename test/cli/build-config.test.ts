@@ -64,7 +64,7 @@ describe("defaults", () => {
       jsonGateway: true,
       dashboard: "on",
       redisOnClientUrls: true,
-      redisStandalone: false,
+      redisTopology: "any",
       memcachedOnClientUrls: true,
       dynamoDbOnClientUrls: true,
       tableQuotaBytes: undefined,

@@ -87,7 +87,7 @@ export function buildConfig(
     jsonGateway: read.bool("enable-grpc-gateway"),
     dashboard: read.text("dashboard") as ServerConfig["dashboard"],
     redisOnClientUrls: read.bool("redis"),
-    redisStandalone: read.bool("redis-standalone"),
+    redisTopology: redisTopologyOf(read),
     memcachedOnClientUrls: read.bool("memcached"),
     dynamoDbOnClientUrls: read.bool("dynamodb"),
     grpcServer: read.text("grpc-server") === "grpc-js" ? "grpc-js" : "direct",
@@ -158,6 +158,14 @@ function readListenUrls(read: SettingReader, name: string): ServerUrl[] {
     throw new ConfigError(`--${name} cannot listen on ${socket.text}: members talk over TCP`);
   }
   return urls;
+}
+
+function redisTopologyOf(read: SettingReader): ServerConfig["redisTopology"] {
+  const [isStandalone, isCluster] = [read.bool("redis-standalone"), read.bool("redis-cluster")];
+  if (isStandalone && isCluster) {
+    throw new ConfigError("--redis-standalone and --redis-cluster exclude each other");
+  }
+  return isStandalone ? "standalone" : isCluster ? "cluster" : "any";
 }
 
 function requireAny(name: string, urls: readonly ServerUrl[]): void {

@@ -87,6 +87,13 @@ export const ownFlags: readonly Flag[] = [
     "Show Redis clients a single master instead of a Redis Cluster with replicas.",
   ),
   row(
+    "redis-cluster",
+    "bool",
+    "false",
+    "works",
+    "Report cluster_enabled:1 in INFO, which some clients of a Redis Cluster demand.",
+  ),
+  row(
     "quota-data-bytes",
     "size",
     "",

@@ -7,7 +7,7 @@ import { budgets, type ConnectionBound } from "../../net/listener/index.ts";
 import { AclLog } from "./acl/acl-log.ts";
 import { DenialRecorder } from "./admin/acl/denials.ts";
 import type { Listener } from "./admin/cluster/client-routes.ts";
-import { Topology } from "./admin/cluster/cluster-view.ts";
+import { Topology, type TopologyMode } from "./admin/cluster/cluster-view.ts";
 import { FailoverNotifier } from "./admin/cluster/failover-notifier.ts";
 import { MemberListeners } from "./admin/cluster/member-listeners.ts";
 import type { Context } from "./admin/command.ts";
@@ -40,8 +40,7 @@ export interface RedisOptions {
   readonly connections: ConnectionBound;
   /** Of one write or transaction, as it is in the log. */
   readonly writeBytesMax: number;
-  /** Clients are shown a single master instead of the members. */
-  readonly isStandalone?: boolean;
+  readonly topologyMode?: TopologyMode;
   /** Where this member takes Redis clients; without any, at its advertised addresses. */
   readonly listeners?: readonly Listener[];
 }
@@ -55,7 +54,7 @@ export function createServices(options: RedisOptions): Context {
   const { clients, monitors } = clientState;
   const outage = new Outage(node, clock, (refusal) => clients.failWaiting(refusal));
   const listeners = new MemberListeners(options.listeners ?? [], node.peers, clock);
-  const topology = new Topology(node, listeners, outage, options.isStandalone ?? false);
+  const topology = new Topology(node, listeners, outage, options.topologyMode ?? "any");
   const statistics = new Statistics({
     changes: executor.changes,
     lookups: executor.lookups,

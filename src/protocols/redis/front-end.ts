@@ -11,6 +11,7 @@ import {
   type UnreadWatch,
 } from "../../net/listener/index.ts";
 import { clientQuestions } from "./admin/clients/other-clients.ts";
+import { failoverQuestion } from "./admin/cluster/sentinel-commands.ts";
 import { answererOf } from "./admin/clients/other-members.ts";
 import { pauseQuestion } from "./admin/clients/pause-commands.ts";
 import { listenersQuestion } from "./admin/cluster/member-listeners.ts";
@@ -53,7 +54,13 @@ export class RedisFrontEnd implements FrontEnd {
     const services = createServices(options);
     this.#services = services;
     this.#flow = options.admission.memory.flowControlFor("Redis");
-    const questions = [...clientQuestions, idleQuestion, listenersQuestion, pauseQuestion];
+    const questions = [
+      ...clientQuestions,
+      idleQuestion,
+      listenersQuestion,
+      pauseQuestion,
+      failoverQuestion,
+    ];
     services.node.peers.answerer = answererOf<Services>(services, questions);
   }
 

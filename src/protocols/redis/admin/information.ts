@@ -16,11 +16,11 @@ function human(bytes: number): string {
   return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 2)}${units[power]}`;
 }
 
-const server: Section = ({ clock, instance }, { link }) => {
+const server: Section = ({ clock, instance, topology }, { link }) => {
   const uptimeSeconds = Math.floor((clock.monotonicMs() - instance.sinceMs) / 1_000);
   return [
     ["redis_version", redisVersion],
-    ["redis_mode", "standalone"],
+    ["redis_mode", topology.mode === "cluster" ? "cluster" : "standalone"],
     ["os", `${process.platform} ${process.arch}`],
     ["arch_bits", 64],
     ["process_id", process.pid],
@@ -234,7 +234,7 @@ const sections = new Map<string, Section>([
   ["Commandstats", commandStatistics],
   ["Errorstats", errorStatistics],
   ["Latencystats", latencyStatistics],
-  ["Cluster", () => [["cluster_enabled", 0]]],
+  ["Cluster", ({ topology }) => [["cluster_enabled", Number(topology.mode === "cluster")]]],
   ["Keyspace", keyspace],
 ]);
 

@@ -1,7 +1,7 @@
 // Sends a request to all other members and collects their replies. Behind one address a client does
 // not know on which member another one is, so commands about clients fan out.
 
-import { fromUtf8, utf8 } from "../../../../base/index.ts";
+import { fromUtf8, type MemberId, utf8 } from "../../../../base/index.ts";
 import type { PeerMessaging } from "../../../../node/handle.ts";
 import { RedisCommand } from "../../../../wire/index.ts";
 
@@ -14,12 +14,21 @@ export interface Question<Parts> {
 /** The answers of the other members, without those that are down, slow or of earlier versions. */
 export async function askOthers(
   peers: Pick<PeerMessaging, "ask" | "connected">,
-  { name }: { readonly name: string },
+  question: { readonly name: string },
   args: readonly Uint8Array[],
 ): Promise<string[]> {
-  const encoded = RedisCommand.encode({ databaseIndex: 0, name, args });
-  const answers = await Promise.allSettled(peers.connected().map((id) => peers.ask(id, encoded)));
-  return answers.flatMap((each) => (each.status === "fulfilled" ? [fromUtf8(each.value)] : []));
+  const asked = peers.connected().map((id) => ask(peers, id, question, args));
+  const answers = await Promise.allSettled(asked);
+  return answers.flatMap((each) => (each.status === "fulfilled" ? [each.value] : []));
+}
+
+export async function ask(
+  peers: Pick<PeerMessaging, "ask">,
+  member: MemberId,
+  { name }: { readonly name: string },
+  args: readonly Uint8Array[],
+): Promise<string> {
+  return fromUtf8(await peers.ask(member, RedisCommand.encode({ databaseIndex: 0, name, args })));
 }
 
 export function answererOf<Parts>(

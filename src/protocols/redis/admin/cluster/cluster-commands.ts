@@ -222,7 +222,7 @@ function unlessStandalone(command: SessionCommand): SessionCommand {
   return {
     ...command,
     execute: (session, args, context) => {
-      if (context.topology.isStandalone) {
+      if (context.topology.mode === "standalone") {
         throw new ErrorReply("ERR This instance has cluster support disabled");
       }
       return command.execute(session, args, context);

@@ -44,12 +44,17 @@ export interface ClusterView {
   readonly offset: number;
 }
 
+/**
+ * "standalone" shows a single master. The others show the members, and only "cluster" says so in
+ * INFO, where some standalone clients would refuse it.
+ */
+export type TopologyMode = "standalone" | "any" | "cluster";
+
 type Node = Pick<NodeHandle, "peers" | "read" | "status">;
 
 export class Topology {
   readonly listeners: MemberListeners;
-  /** Clients are shown a single master instead of the members. */
-  readonly isStandalone: boolean;
+  readonly mode: TopologyMode;
   readonly #node: Node;
   readonly #outage: Pick<Outage, "refusal">;
 
@@ -57,10 +62,10 @@ export class Topology {
     node: Node,
     listeners: MemberListeners,
     outage: Pick<Outage, "refusal">,
-    isStandalone: boolean,
+    mode: TopologyMode,
   ) {
     this.listeners = listeners;
-    this.isStandalone = isStandalone;
+    this.mode = mode;
     this.#node = node;
     this.#outage = outage;
   }
@@ -128,7 +133,7 @@ export class Topology {
   /** For ROLE and INFO. Some clients refuse to write to a server that calls itself a replica. */
   async viewReplication(link: Route["link"]): Promise<ClusterView> {
     const view = await this.view(link);
-    if (!this.isStandalone) {
+    if (this.mode !== "standalone") {
       return view;
     }
     const self = { ...view.self, isLeader: true };

@@ -1,8 +1,11 @@
 // SENTINEL: every member answers as a sentinel that watches one master, the leader.
 
-import { fromUtf8, utf8 } from "../../../../base/index.ts";
+import { fromUtf8, type MemberId, system, utf8 } from "../../../../base/index.ts";
+import { errorReplyOf } from "../../errors.ts";
 import { ErrorReply, MapReply, nullArray, type Reply } from "../../resp/reply.ts";
+import { ask, type Question } from "../clients/other-members.ts";
 import { defineSessionCommand, type SessionCommand } from "../command.ts";
+import type { Services } from "../services.ts";
 import { type ClusterMember, type ClusterView, masterName } from "./cluster-view.ts";
 
 function row(fields: Readonly<Record<string, string | number>>): Reply {
@@ -59,17 +62,55 @@ function checkQuorum({ reachedVoters, quorum }: ClusterView): Reply {
       );
 }
 
+function checkMasterName(name: Uint8Array | undefined): void {
+  if (name === undefined || fromUtf8(name) !== masterName) {
+    throw new ErrorReply("ERR No such master with that name");
+  }
+}
+
 /** For subcommands that name the master. */
 function ofMaster(
   show: (view: ClusterView) => Reply,
   view: "view" | "viewToRoute" = "view",
 ): SessionCommand["execute"] {
   return async ({ link }, [name], { topology }) => {
-    if (name === undefined || fromUtf8(name) !== masterName) {
-      throw new ErrorReply("ERR No such master with that name");
-    }
+    checkMasterName(name);
     return show(await topology[view](link));
   };
+}
+
+/** To the voter that is furthest. Answers "OK", or the text of an error. */
+async function handOver({ node }: Pick<Services, "node">): Promise<string> {
+  const members = await node.read(system, false, (state) => state.members());
+  const matchOf = (id: MemberId): number => node.peers.matchIndexOf(id) ?? 0;
+  const [next] = node.peers
+    .connected()
+    .filter((id) => members.some((member) => member.id === id && !member.isLearner))
+    .toSorted((a, b) => matchOf(b) - matchOf(a));
+  if (next === undefined) {
+    return "NOGOODSLAVE No suitable replica to promote";
+  }
+  return node.moveLeader(next).then(
+    () => "OK",
+    (error: unknown) => errorReplyOf(error).message,
+  );
+}
+
+export const failoverQuestion: Question<Pick<Services, "node">> = {
+  name: "sentinel failover",
+  answer: handOver,
+};
+
+/** Unlike a sentinel it answers when that is done. */
+async function failover(services: Pick<Services, "node">): Promise<Reply> {
+  const { node } = services;
+  const { isLeader, leader } = node.status();
+  const answer = isLeader
+    ? await handOver(services)
+    : await ask(node.peers, leader, failoverQuestion, []).catch(
+        () => "ERR the leader cannot be reached, or is not upgraded yet",
+      );
+  return answer === "OK" ? answer : new ErrorReply(answer);
 }
 
 const replicasOf = {
@@ -124,6 +165,18 @@ export const sentinelCommand: SessionCommand = defineSessionCommand("sentinel", 
       usage: "<master-name>",
       doc: "Say whether a leader can be elected.",
       execute: ofMaster(checkQuorum),
+    },
+    {
+      name: "failover",
+      arity: 3,
+      flags: ["admin"],
+      hasEffect: () => true,
+      usage: "<master-name>",
+      doc: "Hand the leadership over to another member.",
+      execute: (_session, [name], services) => {
+        checkMasterName(name);
+        return failover(services);
+      },
     },
     {
       name: "myid",
