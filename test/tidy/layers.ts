@@ -72,7 +72,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "protocols/redis": {
     level: 6,
-    folders: belowKeyspaceProtocols,
+    // Mirrors read the changes of all data through its port.
+    folders: [...belowKeyspaceProtocols, "state/tables"],
     packages: ["node", "decimal.js", "re2js"],
   },
   "protocols/memcached": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
@@ -158,6 +159,7 @@ export const contracts: readonly string[] = [
   "state/watch/contract.ts",
   "net/http2/contract.ts",
   "node/handle.ts",
+  "protocols/redis/export/change-lines.ts",
   "state/apply/command.ts",
   "state/apply/operation.ts",
   "peer/contract.ts",

@@ -37,11 +37,13 @@ export async function restoreData(
   if (isEmpty) {
     return;
   }
-  // No command is in progress in a cluster that has not started.
+  // No command or import is in progress in a cluster that has not started.
   await loading(engine, store, () =>
-    store.transact((transaction) =>
-      new KeySpace(transaction, transaction).clear(transientDatabase),
-    ),
+    store.transact((transaction) => {
+      const keySpace = new KeySpace(transaction, transaction);
+      keySpace.clear(transientDatabase);
+      keySpace.setReplica(undefined);
+    }),
   );
   await write();
 }

@@ -37,6 +37,10 @@ export const internalError: Refusal = new Refusal(
   "SERVER_ERROR internal error",
   statuses.internalError,
 );
+export const readOnly: Refusal = new Refusal(
+  "SERVER_ERROR this cluster is the destination of make-mirror, and takes no writes",
+  statuses.temporaryFailure,
+);
 export const tooLarge: Refusal = new Refusal(
   "SERVER_ERROR object too large for cache",
   statuses.tooLarge,

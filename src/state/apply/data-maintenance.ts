@@ -8,6 +8,7 @@ import {
   KeySpace,
   moveClock,
   readClock,
+  removalClockMs,
   removeExpired,
   resumedClockMs,
   type StateClock,
@@ -125,6 +126,9 @@ export function maintainData(
     (transaction, parts) => {
       const clock = advanceClock(transaction, request, features.value);
       const keySpace = new KeySpace(transaction, transaction);
+      if (features.value >= release03Level) {
+        keySpace.rewind(removalClockMs(transaction, clock.clockMs));
+      }
       let isComplete = true;
       const part = <T>(run: () => T, otherwise: T): T => {
         if (parts.begin() === undefined) {

@@ -1,32 +1,17 @@
 // One of the numbered databases, within a transaction or a read.
 
-import {
-  copyOfPart,
-  emptyBytes,
-  release03Level,
-  successor,
-  totalLength,
-} from "../../base/index.ts";
-import type { RowVisitor } from "../records/contract.ts";
+import { emptyBytes, release03Level } from "../../base/index.ts";
 import type { Collection, CollectionStore } from "./collections/collection.ts";
 import { copyElements } from "./collections/collection-copy.ts";
 import type { DataReader } from "./data-store.ts";
-import { dueHashes, expiredCount } from "./expiry/due-keys.ts";
+import { expiredCount } from "./expiry/due-keys.ts";
 import { HashFields } from "./collections/hash-fields.ts";
 import { KeyEntry } from "./key-entry.ts";
 import type { CollectionType, DataType } from "./key-record.ts";
+import { type NamePattern, scanInLog, scanInPlace, type ScannedKeys } from "./key-scan.ts";
 import type { StringPart } from "./strings/long-string.ts";
 import { notPlain, plainText } from "./strings/plain-text.ts";
-import {
-  cursorBehind,
-  hashEnd,
-  hashOf,
-  hashOfHead,
-  headBound,
-  headKey,
-  headNameAt,
-  nameOfHead,
-} from "./records.ts";
+import { hashEnd, hashOf, headBound, headKey, nameOfHead } from "./records.ts";
 import type { Cas, StringMetadata } from "./strings/string-metadata.ts";
 
 /** A key in use takes the memory of so many elements. */
@@ -39,16 +24,6 @@ export class WrongTypeError extends Error {
 
 /** Called for each key that is used, with whether it exists. */
 export type OnUse = (hash: number, exists: boolean, key: Uint8Array, databaseIndex: number) => void;
-
-export interface NamePattern {
-  matchesPart(bytes: Uint8Array, start: number, end: number): boolean;
-}
-
-export interface ScannedKeys {
-  /** The cursor of the next call; 0 at the end. */
-  readonly cursor: number;
-  readonly keys: readonly Uint8Array[];
-}
 
 export class Database {
   /** The prefix of its keys in the store. */
@@ -381,10 +356,15 @@ export class Database {
     return metadata.cas !== 0 || isChanged ? metadata.cas : this.#reader.revisionOf(head);
   }
 
+  /** The records of its keys, each of which is written when its key changes. */
+  get headRange(): readonly [Uint8Array, Uint8Array] {
+    return [headBound(this.space, 0), headBound(this.space, hashEnd)];
+  }
+
   /** Expired keys count until they are removed. */
   get keyCount(): number {
     this.#flushUsed();
-    return this.#reader.count(headBound(this.space, 0), headBound(this.space, hashEnd));
+    return this.#reader.count(...this.headRange);
   }
 
   get liveKeyCount(): number {
@@ -393,16 +373,11 @@ export class Database {
 
   /** The key of a rank below `keyCount`, in the order of `scan`; undefined when it has expired. */
   keyAt(rank: number): Uint8Array | undefined {
-    const [start, end] = [headBound(this.space, 0), headBound(this.space, hashEnd)];
-    const head = this.#reader.keyAt(start, end, rank);
+    const head = this.#reader.keyAt(...this.headRange, rank);
     this.#store.work.read(1, 0);
     this.#store.work.readKey(head);
-    return head === undefined ? undefined : this.#alive(head);
-  }
-
-  #alive(head: Uint8Array): Uint8Array | undefined {
-    const key = nameOfHead(head);
-    return this.typeAlone(key) && key;
+    const key = head && nameOfHead(head);
+    return key && this.typeAlone(key) && key;
   }
 
   /**
@@ -412,60 +387,21 @@ export class Database {
    */
   scan(cursor: number, limit: number, pattern?: NamePattern, step = 1): ScannedKeys {
     this.#flushUsed();
-    if (this.#store.isReadOnly) {
-      return this.#scanInPlace(cursor, limit, step, pattern);
-    }
-    const end = headBound(this.space, hashEnd);
-    const heads = this.#reader.keys(headBound(this.space, cursor), end, limit, false);
-    this.#store.work.read(heads.length, totalLength(heads));
-    const last = heads.at(-1);
-    if (last === undefined) {
-      return { cursor: 0, keys: [] };
-    }
-    const next = cursorBehind(last, step);
-    // No cursor lies between the last key and these.
-    const rest = [successor(last), headBound(this.space, next)] as const;
-    const others = this.#reader.keys(...rest, Number.MAX_SAFE_INTEGER, false);
-    const isEnd = heads.length < limit || next === hashEnd;
-    const expired = dueHashes(this.#store, this.#expiredMs);
-    const keys = [...heads, ...others]
-      .filter((head) => expired?.has(hashOfHead(head)) === false || this.#alive(head) !== undefined)
-      .map(nameOfHead)
-      .filter((key) => pattern?.matchesPart(key, 0, key.length) !== false);
-    return { cursor: isEnd ? 0 : next, keys };
+    const exists = (key: Uint8Array): boolean => this.typeAlone(key) !== undefined;
+    const scanned = { store: this.#store, space: this.space, expiredMs: this.#expiredMs, exists };
+    const scan = this.#store.isReadOnly ? scanInPlace : scanInLog;
+    return scan(scanned, { cursor, limit, step, pattern });
   }
 
-  /** Copies only the names that match. It counts other records, so it is not for the log. */
-  #scanInPlace(cursor: number, limit: number, step: number, pattern?: NamePattern): ScannedKeys {
-    const keys: Uint8Array[] = [];
-    let count = 0;
-    let last: Uint8Array | undefined;
-    const take: RowVisitor = (head, start, end) => {
-      this.#store.work.read(1, end - start);
-      if (++count === limit) {
-        last = copyOfPart(head, start, end);
-      }
-      if (pattern?.matchesPart(head, start + headNameAt, end) !== false) {
-        keys.push(copyOfPart(head, start + headNameAt, end));
-      }
-    };
-    const visit = (start: Uint8Array, endHash: number, countMax: number): void =>
-      this.#reader.visit(start, headBound(this.space, endHash), countMax, false, false, take);
-    visit(headBound(this.space, cursor), hashEnd, limit);
-    const next = last === undefined ? hashEnd : cursorBehind(last, step);
-    if (last !== undefined) {
-      visit(successor(last), next, Number.MAX_SAFE_INTEGER);
-    }
-    const expired = dueHashes(this.#store, this.#expiredMs);
-    const isAlive = (key: Uint8Array): boolean =>
-      expired?.has(hashOf(key)) === false || this.typeAlone(key) !== undefined;
-    return { cursor: next % hashEnd, keys: expired?.size === 0 ? keys : keys.filter(isAlive) };
+  get #writesNothing(): boolean {
+    const { isReadOnly, sparedBits = 0 } = this.#store;
+    return isReadOnly || (sparedBits & (1 << this.#index)) !== 0;
   }
 
   /** Before the stored keys are read, which a script may do between all its calls. */
   #flushUsed(): void {
-    const { isReadOnly, work } = this.#store;
-    if (isReadOnly) {
+    const { work } = this.#store;
+    if (this.#writesNothing) {
       return;
     }
     if (this.#usedSince === undefined) {
@@ -482,7 +418,7 @@ export class Database {
 
   /** Writes what has changed. In a read, an expired key that was opened only seems changed. */
   flush(): void {
-    if (this.#store.isReadOnly) {
+    if (this.#writesNothing) {
       return;
     }
     this.#store.work.spend(this.#entries?.size ?? 0);

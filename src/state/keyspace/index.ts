@@ -24,8 +24,16 @@ export type {
   ElementSearch,
   Matches,
 } from "./collections/collection.ts";
-export { Database, type OnUse, type ScannedKeys, WrongTypeError } from "./database.ts";
-export { hashOf, settingsKey } from "./records.ts";
+export { Database, type OnUse, WrongTypeError } from "./database.ts";
+export type { ScannedKeys } from "./key-scan.ts";
+export { hashOf, nameOfHead, settingsKey } from "./records.ts";
+export {
+  hasDatabase,
+  isOutdated,
+  readReplica,
+  removalClockMs,
+  type Replica,
+} from "./replica.ts";
 export * from "./expiry/eviction.ts";
 export * from "./expiry/expiring-keys.ts";
 export type { DataReader, DataWriter, TakePart } from "./data-store.ts";

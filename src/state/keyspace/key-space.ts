@@ -22,6 +22,7 @@ import {
   spaceOfHead,
   writeU48,
 } from "./records.ts";
+import { type Replica, writeReplica } from "./replica.ts";
 import { anyHash, discardOf, hasReservations, Reservations } from "./reservations.ts";
 import { readDeadline } from "./expiry/stored-deadline.ts";
 import { Work } from "./work.ts";
@@ -59,7 +60,7 @@ function refuse(): never {
 
 export class KeySpace implements StateClock {
   readonly reader: DataReader;
-  readonly clockMs: number;
+  clockMs: number;
   readonly clockOffsetMs: number;
   /** Unbounded until a caller sets a bound. */
   readonly work: Work;
@@ -96,6 +97,7 @@ export class KeySpace implements StateClock {
       isReadOnly,
       work: this.work,
       horizon: undefined,
+      sparedBits: 0,
       nextId: () => this.takeId(),
       onExpired: isReadOnly ? undefined : (head) => this.#tellExpired(head),
       onDiscarded: isReadOnly ? undefined : (index, hash) => this.discard(index, hash),
@@ -139,6 +141,30 @@ export class KeySpace implements StateClock {
   within(horizon: ExpiryHorizon | undefined): this {
     this.#store.horizon = horizon;
     return this;
+  }
+
+  /** Before any database is used: keys that have expired since then exist again. */
+  rewind(toMs: number): this {
+    this.clockMs = Math.min(this.clockMs, toMs);
+    return this;
+  }
+
+  setReplica(replica: Replica | undefined): void {
+    writeReplica(this.#writer, replica);
+  }
+
+  /** For other clients than the owner of a replica: their reads remove no expired key there. */
+  spare(databases: Replica["databases"]): void {
+    this.#store.sparedBits = databases;
+  }
+
+  /** For such a client that is about to write to one of its databases: whether it may. */
+  takeOver({ owner }: Replica): boolean {
+    if (owner === "") {
+      this.#store.sparedBits = 0;
+      this.setReplica(undefined);
+    }
+    return owner === "";
   }
 
   get isReadOnly(): boolean {

@@ -6,6 +6,7 @@
 //   0x00 0x02 database(2)                  the space of a database, where it is not its own number,
 //                                          when it will be emptied, and its reservations
 //   0x00 0x03                              the settings of the whole store (apply/data-settings.ts)
+//   0x00 0x04                              the databases that are replicas (replica.ts)
 //   0x01 space(6) hash(6) key              a key: its type, its deadline, and its value or an id
 //   0x02 id(8) element                     an element of a large collection, or a chunk of a long
 //                                          string
@@ -38,6 +39,7 @@ export const clockKey: Uint8Array = Uint8Array.of(0, 0);
 export const nextIdKey: Uint8Array = Uint8Array.of(0, 1);
 
 export const settingsKey: Uint8Array = Uint8Array.of(0, 3);
+export const replicaKey: Uint8Array = Uint8Array.of(0, 4);
 
 const headPrefix = 1;
 const elementPrefix = 2;

@@ -132,10 +132,22 @@ export interface SearchResult {
   readonly pausedAt: Uint8Array | undefined;
 }
 
+export interface Difference {
+  /** Written, created or deleted; in no order. */
+  readonly keys: readonly Uint8Array[];
+  /** Everything below it has been compared. */
+  readonly end: Uint8Array;
+}
+
 /** Reads what was the latest when it was made. */
 export interface PinnedReader extends DataReader {
   /** As `visit`, with memory and steps that are bounded however many rows there are. */
   visitInSteps(query: RowQuery, visitor: RowVisitor): ReadSteps<void>;
+  /**
+   * Compares with another pin from `start` on, for about one page. Undefined for a pin of another
+   * store, and missing while the data of release 0.2 is migrated.
+   */
+  firstDifference?(other: PinnedReader, start: Uint8Array, end: Uint8Array): Difference | undefined;
   /** Must be called once, in the end. Until then what it sees stays on the disk. */
   release(): void;
 }

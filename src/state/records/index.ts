@@ -7,6 +7,7 @@
 //   block-cache, frames  the pages and large values in memory, and what a checkpoint must write
 //   snapshots            which of them a pinned reader still needs
 //   tree-reader, scans   look-ups, ranges, counts and ranks
+//   tree-difference      what has changed between two pins
 //   tree-writer          changes of the tree: copying on write, splits and merges
 //   transaction          the undo log
 //   totals, deletions    sizes, the digest by which members are compared, and deleted keys

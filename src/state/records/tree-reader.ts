@@ -5,6 +5,7 @@ import type { BlockCache } from "./block-cache.ts";
 import { childFor, childId, childStamp } from "./branch.ts";
 import {
   type DataReader,
+  type Difference,
   numberMark,
   type PinnedReader,
   type Presence,
@@ -21,6 +22,7 @@ import { Frames } from "./frames.ts";
 import { isApart, recordBytesOf, revisionAt, revisionBytes, valueHeadAt } from "./leaf.ts";
 import { endOf, keyEndOf, Page } from "./page.ts";
 import { KeyScan, RowScan, Scan, SearchScan, valueOf, VisitScan } from "./scans.ts";
+import { firstDifference } from "./tree-difference.ts";
 
 /** What one step of a long read visits. */
 const stepBytes = 2 * 1024 * 1024;
@@ -176,6 +178,13 @@ export class PinnedTree extends TreeReader implements PinnedReader {
 
   release(): void {
     this.#release();
+  }
+
+  firstDifference(other: PinnedReader, start: Uint8Array, end: Uint8Array): Difference | undefined {
+    const { top, cache } = this.tree;
+    return other instanceof PinnedTree && other.tree.cache === cache
+      ? firstDifference(cache, [top, other.tree.top], start, end)
+      : undefined;
   }
 
   *visitInSteps(query: RowQuery, visitor: RowVisitor): ReadSteps<void> {

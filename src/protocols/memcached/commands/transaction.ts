@@ -4,11 +4,16 @@
 // A version that adds an action, or changes what one does, must let members of earlier versions
 // know by a new feature level: each member executes the commands by itself.
 
-import { DecodeError } from "../../../base/index.ts";
+import { DecodeError, release03Level } from "../../../base/index.ts";
 import type { Operation } from "../../../node/handle.ts";
-import { KeySpace } from "../../../state/keyspace/index.ts";
+import {
+  commonDatabase,
+  hasDatabase,
+  KeySpace,
+  readReplica,
+} from "../../../state/keyspace/index.ts";
 import { MemcachedCommandAction, MemcachedTransaction } from "../../../wire/index.ts";
-import { internalError } from "../refusals.ts";
+import { internalError, readOnly } from "../refusals.ts";
 import { execute } from "./execution.ts";
 import { refusalOf } from "./permissions.ts";
 import type { Answer } from "./result.ts";
@@ -29,8 +34,12 @@ export const memcachedTransaction: Operation<MemcachedTransaction, readonly Answ
     }
     return undefined;
   },
-  execute(transaction, { commands }, parts, { clockAgeMs, casOffset = 0 }) {
+  execute(transaction, { commands }, parts, { clockAgeMs, casOffset = 0, featureLevel }) {
     const keySpace = new KeySpace(transaction, transaction);
+    const replica = featureLevel >= release03Level ? readReplica(transaction) : undefined;
+    if (replica && hasDatabase(replica, commonDatabase) && !keySpace.takeOver(replica)) {
+      return commands.map(() => readOnly);
+    }
     const nowMs = keySpace.clockMs + clockAgeMs;
     const results = commands.map((command) =>
       parts.begin() === undefined ? execute(keySpace, command, nowMs, casOffset) : internalError,

@@ -13,6 +13,7 @@ import { commandCommand } from "./command-command.ts";
 import { CommandTable } from "./command-table.ts";
 import { diagnosticCommands } from "./diagnostic-commands.ts";
 import { exportCommand } from "./export-command.ts";
+import { importCommands } from "./import-command.ts";
 import { keyUseInterceptor } from "./key-use.ts";
 import { latencyCommand } from "./latency-command.ts";
 import { pubsubCommands } from "./pubsub-commands.ts";
@@ -31,6 +32,7 @@ export const sessionCommands: readonly SessionCommand[] = [
   slowlogCommand,
   latencyCommand,
   exportCommand,
+  ...importCommands,
   ...diagnosticCommands,
   ...transactionCommands,
   ...pubsubCommands,

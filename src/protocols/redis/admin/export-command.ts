@@ -1,9 +1,10 @@
 // EXPORT, which Redis does not have: returns a snapshot of the data as an RDB file, in chunks.
 
 import { emptyBytes } from "../../../base/index.ts";
-import { syntaxError } from "../commands/arguments/arguments.ts";
+import { optionOf, syntaxError } from "../commands/arguments/arguments.ts";
 import { ErrorReply } from "../resp/reply.ts";
 import { defineSessionCommand, type SessionCommand } from "./command.ts";
+import { refuseAclUser } from "./import-command.ts";
 
 export const exportCommand: SessionCommand = defineSessionCommand("server", {
   name: "export",
@@ -25,10 +26,24 @@ export const exportCommand: SessionCommand = defineSessionCommand("server", {
       },
     },
     {
+      name: "changes",
+      arity: 3,
+      flags: ["admin"],
+      usage: "ALL|NEW",
+      doc: "Begin the same with Memcached's items and tables: all, or what has changed since the last call.",
+      execute: (session, [which], { exports }) => {
+        refuseAclUser(session);
+        if (!["ALL", "NEW"].includes(optionOf(which))) {
+          throw new ErrorReply(syntaxError);
+        }
+        return exports.beginChanges(session.access, optionOf(which) === "ALL");
+      },
+    },
+    {
       name: "next",
       arity: 2,
       categories: ["keyspace", "read"],
-      doc: "Return the next piece, 1 for the last, and counts of keys, libraries, keys scanned and all keys.",
+      doc: "Return the next piece, 1 for the last, and counts of keys, libraries, keys scanned and all keys, and a piece of other changes.",
       execute: ({ access }, _args, { exports }) => exports.next(access),
     },
   ],

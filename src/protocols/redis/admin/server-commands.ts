@@ -22,6 +22,7 @@ import {
 import { applySettings } from "./config/apply-settings.ts";
 import { SettingError } from "./config/setting-kinds.ts";
 import { sharedSettings } from "./config/settings.ts";
+import { ownReplication } from "./import-command.ts";
 import { information } from "./information.ts";
 import type { Services } from "./services.ts";
 import { modules } from "../version.ts";
@@ -136,15 +137,12 @@ function saved(answer: string): SessionCommand["execute"] {
   return () => answer;
 }
 
-const ownReplication = "ERR members replicate by themselves: see quoratectl member";
 /** Mostly it is `redis-cli --rdb` that asks. */
 const noReplicas = `${ownReplication}. An RDB file is made by quoratectl export --redis`;
 
 /** Commands that Redis has and a member refuses, each with what to do instead. */
 const refusals = [
   ["shutdown", "ERR a member is stopped by its process: send it SIGTERM"],
-  ["replicaof", ownReplication],
-  ["slaveof", ownReplication],
   ["failover", "ERR leadership is handed over with quoratectl move-leader"],
   ["sync", noReplicas],
   ["psync", noReplicas],

@@ -64,6 +64,8 @@ export interface CommandContext {
   readonly notify: Notify;
   /** Whether a script has called the command. */
   readonly isInScript: boolean;
+  /** Whether a master of Redis has executed it before, and passed it on (replica.ts). */
+  readonly isReplicated: boolean;
   /** Undefined where the reply must be made at once: in scripts, and in the log. */
   readonly deferring: Deferring | undefined;
   /** For scripts, whose commands belong to the same transaction. */

@@ -24,6 +24,7 @@ import { publishingCommands } from "./publishing.ts";
 import { draftCommands } from "./release-0-2/drafts.ts";
 import { partialRemovals } from "./release-0-2/partial-removals.ts";
 import { release02CommandsOf } from "./release-0-2/index.ts";
+import { replicaCommands } from "./replica.ts";
 import { functionCommands } from "./scripts/functions.ts";
 import { scriptCommands } from "./scripts/scripts.ts";
 import { setAlgebraCommands } from "./sets/algebra.ts";
@@ -70,6 +71,7 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     [keyCommands, expiryCommands, listingCommands, objectCommand, sortCommands],
     [dumpCommand, restoreCommand, draftCommands, partialRemovals],
     [scriptCommands, functionCommands, publishingCommands, returnCommands, clientPauseCommand],
+    [replicaCommands],
   ]
     .flat(2)
     .map((command) => [command.name, command]),

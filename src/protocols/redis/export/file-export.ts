@@ -1,7 +1,7 @@
 // Writes the keys and libraries of a pinned revision as an RDB file, in chunks. A chunk adds a few
 // megabytes at most, so memory does not depend on the size of the data or of any key.
 
-import { equalBytes, totalLength } from "../../../base/index.ts";
+import { equalBytes } from "../../../base/index.ts";
 import { databasesMax, functionDatabase, toUnixMs } from "../../../state/keyspace/index.ts";
 import { valueOf } from "../commands/keys/dump.ts";
 import { FunctionLibraries } from "../commands/scripts/libraries.ts";
@@ -12,7 +12,6 @@ import { isLarge, chunkBytes, writeLargeValue } from "./large-values.ts";
 import { type OpenDatabase, PinnedDatabase } from "./pinned-database.ts";
 import type { PinnedReader, ReadSteps } from "../../../state/records/contract.ts";
 
-const pageKeysMax = 512;
 /** What a chunk loads beyond this might be evicted again before it is used. */
 const prefetchedBytesMax = 16 * 1024 * 1024;
 
@@ -55,14 +54,14 @@ export class FileExport {
       }
     }
     if (this.#prefix.length === 0) {
-      yield* this.#writeLibraries(new PinnedDatabase(pinned, functionDatabase));
+      yield* this.writeLibraries(new PinnedDatabase(pinned, functionDatabase));
     }
     for (const source of filled) {
-      yield* this.#writeDatabase(source);
+      yield* this.writeDatabase(source);
     }
   }
 
-  *#writeLibraries(source: PinnedDatabase): ReadSteps<void> {
+  *writeLibraries(source: PinnedDatabase): ReadSteps<void> {
     const names = yield* source.read(({ keySpace }) => new FunctionLibraries(keySpace).names());
     for (const name of names) {
       const code = yield* source.read(({ keySpace }) =>
@@ -73,25 +72,32 @@ export class FileExport {
     }
   }
 
-  *#writeDatabase(source: PinnedDatabase): ReadSteps<void> {
+  *writeDatabase(source: PinnedDatabase): ReadSteps<void> {
     const prefix = this.#prefix;
-    let cursor = 0;
-    // Names may have megabytes, so pages grow only while they are short.
-    let limit = 1;
-    do {
-      const page = yield* source.read(({ database }) => database.scan(cursor, limit));
-      const keys = page.keys.filter((key) => equalBytes(key.subarray(0, prefix.length), prefix));
-      while (keys.length > 0) {
-        const found = yield* source.read((opened) => readSome(opened, source.index, keys));
-        keys.splice(0, found.length);
-        for (const each of found) {
-          yield* this.#writeKey(source, each);
+    yield* source.scan((page) => {
+      this.scannedCount += page.length;
+      const keys = page.filter((key) => equalBytes(key.subarray(0, prefix.length), prefix));
+      return this.writeKeys(source, keys);
+    });
+  }
+
+  /** `onMissing` is called for those that do not exist. */
+  *writeKeys(
+    source: PinnedDatabase,
+    keys: readonly Uint8Array[],
+    onMissing?: (key: Uint8Array) => void,
+  ): ReadSteps<void> {
+    for (let left = keys; left.length > 0;) {
+      const found = yield* source.read((opened) => readSome(opened, source.index, left));
+      left = left.slice(found.length);
+      for (const each of found) {
+        const { keyCount } = this;
+        yield* this.#writeKey(source, each);
+        if (this.keyCount === keyCount) {
+          onMissing?.(each.key);
         }
       }
-      this.scannedCount += page.keys.length;
-      cursor = page.cursor;
-      limit = totalLength(page.keys) > chunkBytes ? 1 : Math.min(2 * limit, pageKeysMax);
-    } while (cursor !== 0);
+    }
   }
 
   *#writeKey(source: PinnedDatabase, found: FoundKey): ReadSteps<void> {

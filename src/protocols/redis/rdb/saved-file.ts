@@ -17,6 +17,7 @@ import { isOfValkey, kindIn, kinds, otherKinds } from "./value.ts";
 
 export { RdbReader, RdbFormatError } from "./rdb-reader.ts";
 export { headerOf } from "../commands/bloom/shape.ts";
+export { HyperLogLog, isHyperLogLog } from "../commands/hyperloglog/registers.ts";
 export { readLibraries } from "./libraries.ts";
 export {
   contentOfDump,
@@ -446,4 +447,11 @@ export function savedKeys(
   extras: SavedExtras = { libraries: [] },
 ): Generator<SavedKey, void> {
   return new SavedFile(read, extras).keys();
+}
+
+/** Of a `value` that is a string and saved as it is: neither as a number, nor compressed. */
+export function shortTextOf(value: Uint8Array): Uint8Array | undefined {
+  // The highest two bits of a length say whether it has one byte or two.
+  const form = (value[1] ?? 0xff) >>> 6;
+  return value[0] === kinds.string && form < 2 ? value.subarray(2 + form) : undefined;
 }

@@ -34,6 +34,8 @@ import { readBytesPerStep, TooMuchWork, type Work } from "../work.ts";
 const firstWalkedRows = 8;
 
 export interface CollectionStore {
+  /** A bit for each database whose expired keys must stay, since it is a replica. */
+  sparedBits?: number;
   readonly reader: DataReader;
   readonly writer: DataWriter;
   /** Whether this is a read, which mostly wants the value of each key that it opens. */

@@ -22,6 +22,8 @@ import {
   readU48,
   spaceOfHead,
 } from "../records.ts";
+import { removalClockMs } from "../replica.ts";
+import { readClock } from "./clock.ts";
 import { type RemovalBudget, removeWithin } from "./removal-budget.ts";
 import { metadataSize } from "../strings/string-metadata.ts";
 import { Work } from "../work.ts";
@@ -37,10 +39,24 @@ export interface ExpiredKey {
   readonly part: "key" | "fields" | "allFields";
 }
 
-/** When the first key or field with a deadline is hidden; undefined when none has one. */
+/**
+ * When the first key or field with a deadline is hidden; undefined when none has one. Those that
+ * are hidden and must stay for a replica do not count.
+ */
 export function nextExpiryMs(reader: DataReader): number | undefined {
+  const firstMs = firstExpiryMs(reader, 0);
+  if (firstMs === undefined) {
+    return undefined;
+  }
+  const { clockMs } = readClock(reader);
+  const isHeld = firstMs <= clockMs && firstMs > removalClockMs(reader, clockMs);
+  return isHeld ? firstExpiryMs(reader, clockMs - roundingMs + 1) : firstMs;
+}
+
+/** Among the deadlines from `startMs` on. */
+function firstExpiryMs(reader: DataReader, startMs: number): number | undefined {
   const deadlines = [deadlineRange, fieldDeadlineRange]
-    .map((rangeTo) => reader.keyAt(...rangeTo(Number.MAX_SAFE_INTEGER), 0))
+    .map((rangeTo) => reader.keyAt(rangeTo(startMs)[1], rangeTo(Number.MAX_SAFE_INTEGER)[1], 0))
     .filter((first) => first !== undefined)
     .map((first) => parseDeadline(first).deadlineMs);
   return deadlines.length === 0 ? undefined : Math.min(...deadlines) + roundingMs;
@@ -74,7 +90,7 @@ export function backlogOf(reader: DataReader, { clockMs }: KeySpace): RemovalBac
   const sum = (ranges: readonly Range[]): number =>
     ranges.reduce((total, range) => total + reader.count(...range), 0);
   return {
-    expired: sum(expiredRanges(clockMs)),
+    expired: sum(expiredRanges(removalClockMs(reader, clockMs))),
     leftovers: sum(leftoverRanges),
   };
 }

@@ -56,6 +56,11 @@ const furtherTexts = [
   "DRAFTSTORE new 0 0.0.0 {a|b} {0|1} l sortstore 0 0 0",
   "DRAFTDROP {a|b}",
   "CLIENTPAUSE",
+  // Of a database that no other command uses.
+  "REPLICACLAIM owner 32768",
+  "REPLICASTEP owner {1|2} 0 <member>",
+  "REPLICARELEASE [owner]",
+  "REPLICAITEM <member> [value 7 0 0]",
   "POPRESERVE {<list>|<zset>}",
   "POPRETURN <list> <count> {0|1800000000000} {lpush|rpush} <value>",
   "POPRELEASE <list> <count>",

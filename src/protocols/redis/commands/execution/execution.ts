@@ -7,6 +7,7 @@ import {
   databasesMax,
   type KeySpace,
   noWorkLimits,
+  type Replica,
   TooMuchWork,
   type Work,
   WrongTypeError,
@@ -32,6 +33,7 @@ import { KeyUses } from "./key-uses.ts";
 import { abortAt, readLimits, readTransactionLimits, tooLarge, writeLimitsAt } from "../limits.ts";
 import { channelKey, likelyChannels } from "../publishing.ts";
 import { release02ConnectionCommand } from "../release-0-2/script-commands.ts";
+import { abortStep, guardReplica } from "../replica.ts";
 import { CalledCommands } from "../scripts/called-commands.ts";
 import { type Answered, MemberQueries, type Query } from "../scripts/member-queries.ts";
 import type { ScriptEngine } from "../scripts/engine.ts";
@@ -112,6 +114,8 @@ export class Execution implements ScriptEnvironment, Deferring {
   readonly uses: KeyUses;
   readonly elementsAtOnceMax: number;
   deferred: DeferredRead[] | undefined;
+  /** In the log: a replica that the commands must leave alone, or "step" for those of its owner. */
+  replica: Replica | "step" | undefined;
   #commandCount = 0;
   readonly #sender: Sender;
   readonly #connectionCommands: ScriptRuntime["connectionCommands"];
@@ -305,6 +309,9 @@ export class Execution implements ScriptEnvironment, Deferring {
     work.allow(isPlainRead ? readLimits : writeLimitsAt(work.featureLevel));
     try {
       const reply = this.#run(databaseIndex, command, args, false);
+      if (this.replica === "step" && reply instanceof ErrorReply) {
+        abortStep(command, reply);
+      }
       this.#called?.endScript(reply);
       return reply;
     } catch (error) {
@@ -332,6 +339,9 @@ export class Execution implements ScriptEnvironment, Deferring {
   ): Reply {
     this.uses.begin(command, args);
     try {
+      if (typeof this.replica === "object") {
+        guardReplica(this.keySpace, this.replica, databaseIndex, command, args);
+      }
       const context = this.#contextOf(databaseIndex, isInScript);
       context.database.beginUse();
       return command.execute(context, args);
@@ -385,6 +395,7 @@ export class Execution implements ScriptEnvironment, Deferring {
       clusterLevel: this.#clusterLevel,
       notify,
       isInScript,
+      isReplicated: this.replica === "step",
       deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,
       scripts: this,
     };

@@ -6,7 +6,13 @@
 
 import { DecodeError, release03Level } from "../../../../base/index.ts";
 import type { Operation } from "../../../../node/handle.ts";
-import { Abort, databasesMax, KeySpace, TooMuchWork } from "../../../../state/keyspace/index.ts";
+import {
+  Abort,
+  databasesMax,
+  KeySpace,
+  readReplica,
+  TooMuchWork,
+} from "../../../../state/keyspace/index.ts";
 import { RedisTransaction, sharedWriter } from "../../../../wire/index.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { Acl } from "../permissions/acl.ts";
@@ -20,6 +26,7 @@ import { KeyUses } from "./key-uses.ts";
 import { AbortingError, recordsMaxAt } from "../limits.ts";
 import { runCommandsSeparately } from "../release-0-2/partial-transactions.ts";
 import { refusalOf, refusalOfMessages } from "../permissions/roles.ts";
+import { enter, stepName } from "../replica.ts";
 import { replyTo, runCommands } from "./run-commands.ts";
 import type { CalledCommands } from "../scripts/called-commands.ts";
 import type { Query } from "../scripts/member-queries.ts";
@@ -33,8 +40,8 @@ const argumentOverheadBytes = 6;
 /** The result of a transaction, the same on every member. */
 export class RedisOutcome {
   /**
-   * One for each command that was executed; undefined when a watched key had changed and nothing
-   * was done.
+   * One for each command that was executed; undefined when nothing was done, because a watched key
+   * had changed or a replica had this step already.
    */
   readonly replies: readonly Reply[] | undefined;
   readonly events: readonly KeyEvent[];
@@ -119,19 +126,24 @@ export const redisTransactionWith = (
     const uses = new KeyUses();
     const keySpace = new KeySpace(transaction, transaction, uses.add);
     const nowMs = keySpace.clockMs + context.clockAgeMs;
-    if (first === 0 && context.featureLevel >= release03Level && isPausable(request)) {
+    const isOf03 = context.featureLevel >= release03Level;
+    if (first === 0 && isOf03 && isPausable(request)) {
       // In a key space of its own, so that it is no work of the commands.
       const pause = pauseStateOf(new KeySpace(transaction), nowMs);
       if (pause[0] !== request.pauseNumber) {
         return new Paused(pause);
       }
     }
-    if (!areUnchanged(keySpace, watched)) {
+    const replica = isOf03 ? readReplica(transaction) : undefined;
+    const step = request.commands[0]?.name === stepName ? request.commands[0].args : undefined;
+    if (!enter(keySpace, replica, step) || !areUnchanged(keySpace, watched)) {
       return new RedisOutcome(undefined, [], [], []);
     }
     const acl = Acl.decode(request.aclRules);
     const limits = acl === undefined ? context : { acl, ...context };
-    const execution = new Execution(keySpace, nowMs, seed, scripts, request, limits, uses);
+    const atMs = step === undefined ? nowMs : keySpace.clockMs;
+    const execution = new Execution(keySpace, atMs, seed, scripts, request, limits, uses);
+    execution.replica = step === undefined ? replica : "step";
     const attempts = BlockingAttempts.of(request, keySpace, execution, first);
     const results = runUnlessGuessed(request, execution, attempts, parts);
     if (results === undefined) {

@@ -189,20 +189,28 @@ export class HyperLogLog {
   /** The one of all their elements. It is dense if one of them is. */
   static unionOf(counters: readonly HyperLogLog[]): HyperLogLog {
     const values = new Uint8Array(registersMax);
-    let isDense = false;
-    for (const counter of counters) {
-      const content = counter.#content;
-      if (content instanceof Uint8Array) {
-        isDense = true;
-        raiseByDense(values, content);
-      } else {
-        for (const register of content) {
-          const index = register >>> valueBits;
-          values[index] = Math.max(values[index] as number, register & valueMask);
-        }
+    counters.forEach((counter) => counter.#raise(values));
+    const isDense = counters.some((counter) => counter.isDense);
+    return new HyperLogLog(isDense ? writeDense(values) : registersOf(values));
+  }
+
+  /** Raises each of `values` to its register, and returns them. */
+  #raise(values: Uint8Array): Uint8Array {
+    const content = this.#content;
+    if (content instanceof Uint8Array) {
+      raiseByDense(values, content);
+    } else {
+      for (const register of content) {
+        const index = register >>> valueBits;
+        values[index] = Math.max(values[index] as number, register & valueMask);
       }
     }
-    return new HyperLogLog(isDense ? writeDense(values) : registersOf(values));
+    return values;
+  }
+
+  /** A byte for each register. */
+  get registerValues(): Uint8Array {
+    return this.#raise(new Uint8Array(registersMax));
   }
 
   get isDense(): boolean {

@@ -17,6 +17,12 @@ export function rangeOfKey(databaseIndex: number, key: Uint8Array): KeyRange {
   return { key: concatBytes([prefixes[databaseIndex], key]), rangeEnd: emptyBytes };
 }
 
+/** Undefined for a range that has keys of several databases. */
+export function databaseOfRange({ key }: KeyRange): number | undefined {
+  const [, index] = /^redis\/(\d+)\//.exec(String.fromCharCode(...key.subarray(0, 9))) ?? [];
+  return index === undefined ? undefined : Number(index);
+}
+
 export function rangeOfChannel(channel: Uint8Array): KeyRange {
   return { key: concatBytes([utf8("redis-channel/"), channel]), rangeEnd: emptyBytes };
 }

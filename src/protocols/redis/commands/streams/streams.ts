@@ -77,7 +77,7 @@ function idAfter(lastId: StreamId, newId: NewId | undefined, nowMs: number): Str
   return isNext && timeOfId(lastId + 1n) === time ? lastId + 1n : newId.id;
 }
 
-function parseAddition(args: Args): Addition {
+function parseAddition(args: Args, isReplicated: boolean): Addition {
   const parser = new TrimmingParser();
   let idempotency: Idempotency | undefined;
   let at = 1;
@@ -98,7 +98,7 @@ function parseAddition(args: Args): Addition {
     }
   }
   const newId = parseNewId(args[at] ?? emptyBytes);
-  if (idempotency !== undefined && newId !== undefined) {
+  if (idempotency !== undefined && newId !== undefined && !isReplicated) {
     throw new ErrorReply(`${syntaxError}, IDMP/IDMPAUTO can be used only with auto-generated IDs`);
   }
   const trimming = parser.finish(false);
@@ -114,7 +114,7 @@ function parseAddition(args: Args): Addition {
 
 function xadd(context: CommandContext, args: Args): Reply {
   const key = args[0] as Uint8Array;
-  const addition = parseAddition(args);
+  const addition = parseAddition(args, context.isReplicated);
   const stream = streamOf(context.database, key);
   if (!stream.entries.exists && !addition.mayCreate) {
     return null;
@@ -124,7 +124,7 @@ function xadd(context: CommandContext, args: Args): Reply {
   }
   const message = messageOf(context, addition.idempotency, addition.fields);
   const producers = new StreamProducers(stream.collection, context.nowMs);
-  let id = producers.recognize(message);
+  let id = context.isReplicated ? undefined : producers.recognize(message);
   if (id === undefined) {
     id = addEntry(context, key, stream, addition);
     producers.remember(message, id);
