@@ -1,5 +1,5 @@
-// Refuses a full export or mirror that would silently omit the keys of Redis and Memcached clients,
-// or tables, which etcd's API does not show.
+// Finds the keys of Redis and Memcached clients, and tables, which etcd's API does not show. A full
+// export or mirror must not silently omit them.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { MetricsText } from "../../base/index.ts";
@@ -25,6 +25,22 @@ export async function refuseOtherProtocols(
   if (prefix !== "" || isSet(argv, "etcd-only")) {
     return;
   }
+  const contents = await otherContentsOf(context);
+  if (contents !== "") {
+    throw notCopied(contents);
+  }
+}
+
+export function notCopied(contents: string): CommandError {
+  return new CommandError(
+    exitCodes.error,
+    `the source also has ${contents}, which this command does not copy`,
+    "snapshot save copies everything, export --redis Redis' keys, and export --dynamodb a table; --etcd-only goes on without them",
+  );
+}
+
+/** Describes what the cluster has beside etcd's keys; empty if there is nothing. */
+export async function otherContentsOf(context: Context): Promise<string> {
   // So that a cluster which cannot be reached fails as for any other command.
   await orFail(context.client.memberList({}));
   let metrics = await readMetrics(context);
@@ -33,14 +49,7 @@ export async function refuseOtherProtocols(
     await sleep(countingMs);
     metrics = await readMetrics(context);
   }
-  const contents = contentsOf(metrics);
-  if (contents !== "") {
-    throw new CommandError(
-      exitCodes.error,
-      `the source also has ${contents}, which this command does not copy`,
-      "snapshot save copies everything, export --redis Redis' keys, and export --dynamodb a table; --etcd-only goes on without them",
-    );
-  }
+  return contentsOf(metrics);
 }
 
 /** From the first endpoint that serves metrics. */

@@ -7,7 +7,8 @@
 // resumes, and unanswered writes are repeated, which is harmless. With --checkpoint a new process
 // continues where the last one stopped. Leases get replicas at the destination
 // (mirror/mirror-leases.ts), and a side that was restored ends the mirror
-// (mirror/mirror-witnesses.ts).
+// (mirror/mirror-witnesses.ts). The data of other protocols has a mirror of its own
+// (mirror/data-mirror.ts).
 
 import { idToHex } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/transport/index.ts";
@@ -29,6 +30,7 @@ import {
   exitCodes,
   isUnanswered,
 } from "../command-line/failure.ts";
+import { mirrorAll } from "../transfer/mirror/mirror-all.ts";
 import { Mirror, type MirrorOptions } from "../transfer/mirror/mirror-run.ts";
 import { etcdOnlyFlag, refuseOtherProtocols } from "../transfer/other-protocols.ts";
 import { boolFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
@@ -56,8 +58,15 @@ async function makeMirror(context: Context, argv: Arguments): Promise<void> {
       destinationPrefix: options.destinationPrefix,
     };
     refuseLoop(identity);
-    await refuseOtherProtocols(context, argv, options.prefix);
-    await new Mirror(context, destination, identity, options).run();
+    const { prefix, destinationPrefix, fromRevision } = options;
+    const isWhole = prefix + destinationPrefix === "" && fromRevision === 0;
+    const mirror = new Mirror(context, destination, identity, options);
+    if (isWhole && !isSet(argv, "etcd-only")) {
+      await mirrorAll(context, mirror, { connection, client: destination }, options);
+    } else {
+      await refuseOtherProtocols(context, argv, prefix);
+      await mirror.run();
+    }
   } finally {
     destination.close();
   }
@@ -159,7 +168,7 @@ export const mirrorVerbs: readonly Verb[] = [
   {
     name: "make-mirror",
     usage: "<destination>",
-    doc: "Copy keys with their leases to another cluster and keep them up to date",
+    doc: "Copy the data of all protocols, or keys by a prefix, to another cluster and keep it up to date",
     examples: [
       "make-mirror other:2379",
       "make-mirror --prefix=/app/ --dest-prefix=/copy/ --checkpoint=app.mirror other:2379",
@@ -178,7 +187,10 @@ export const mirrorVerbs: readonly Verb[] = [
         },
       ),
       valueFlag("checkpoint", "File that stores the progress, from which a later run continues"),
-      boolFlag("prune", "After the first copy, delete keys that the source does not have"),
+      boolFlag(
+        "prune",
+        "Delete keys that the source does not have, and replace tables of its names",
+      ),
       boolFlag("once", "Exit when the first copy is complete"),
       boolFlag(
         "no-leases",

@@ -33,9 +33,13 @@ const allowStaleFlag = boolFlag(
 );
 
 const redisFlags = [
+  boolFlag(
+    "follow",
+    "Copy a running server as its replica, and apply its writes until interrupted",
+  ),
   boolFlag("prune", "Afterwards delete the keys and libraries that the source does not have"),
   boolFlag("verify", "Write nothing, but compare the values and expiries of all keys"),
-  boolFlag("allow-shard", "Take one node of a Redis Cluster, which has only some of the keys"),
+  boolFlag("allow-shard", "Take only this node of a Redis Cluster, or the file of one"),
   boolFlag("allow-eviction", "Go on although the cluster evicts keys to make room"),
   boolFlag("skip-unsupported", "Leave out values and libraries of Redis that cannot be imported"),
 ];

@@ -114,7 +114,7 @@ describe("keys of other protocols", () => {
     await source.start();
     const text = "the source also has 2 keys of Redis clients and 1 keys of Memcached clients";
     const refused = { exit: 1, out: "", err: expect.stringContaining(text) };
-    expect(await once()).toEqual(refused);
+    expect(await once("--dest-prefix=copy/")).toEqual(refused);
     expect(await control([`--endpoints=${source.url}`, "export"])).toEqual(refused);
     expect(await destination.leaseOf("app/a")).toBeUndefined();
 

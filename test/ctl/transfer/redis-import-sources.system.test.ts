@@ -108,11 +108,12 @@ describe.skipIf(!isRedisInstalled())("import --redis", () => {
     await expect.poll(() => run(replica, "READONLY", "GET a")).toBe("$1");
     for (const login of ["", "reader:secret@"]) {
       const args = ["--prefix=a", urlOf(replica, login)];
-      expect(await tryImport(...args)).toEqual(
-        refused(1, /is one node of a Redis Cluster\nHint: .*--allow-shard/),
-      );
       expect((await tryImport("--allow-shard", ...args)).out).toBe("1 keys would be imported\n");
     }
+    expect((await tryImport(urlOf(replica))).out).toBe("1 keys would be imported\n");
+    expect(await tryImport(urlOf(replica, "reader:secret@"))).toEqual(
+      refused(1, /\nHint: give the user \+cluster\|slots/),
+    );
   });
 
   it("refuses a replica that has lost its master", async () => {

@@ -23,8 +23,10 @@ const answerMsMin = 30_000;
 const outageMsMax = 60_000;
 const server = "the cluster";
 
+type Cluster = Pick<Context, "connection" | "client" | "timeoutMs">;
+
 export class ClusterTables implements TableApi, Disposable {
-  readonly #context: Context;
+  readonly #context: Cluster;
   readonly #interruption: AbortSignal;
   readonly #tokens = new Tokens(() => this.#logIn());
   /** One for each endpoint. */
@@ -32,10 +34,10 @@ export class ClusterTables implements TableApi, Disposable {
   #current = 0;
   #hasAnswered = false;
 
-  constructor(context: Context) {
+  constructor(context: Cluster, interruption: AbortSignal) {
     const { endpoints, tls } = context.connection;
     this.#context = context;
-    this.#interruption = context.io.interruption();
+    this.#interruption = interruption;
     this.#agents = endpoints.map((endpoint) =>
       Object.assign(new Agent({ keepAlive: true }), {
         createConnection: () => socketTo(addressOf(endpoint, tls)).setNoDelay(true),

@@ -23,7 +23,7 @@ export async function exportTable(
   progress: Progress,
   write: (text: string) => Promise<void>,
 ): Promise<string> {
-  using cluster = new ClusterTables(context);
+  using cluster = new ClusterTables(context, context.io.interruption());
   type Begun = Definition & { readonly ExportId: string };
   const { ExportId, ...definition } = await cluster.call<Begun>(
     "BeginExport",

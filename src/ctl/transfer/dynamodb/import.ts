@@ -30,7 +30,7 @@ export async function importTable(context: Context, argv: Arguments, given: stri
   }
   const schemaPath = textFlag(argv, "schema");
   const schema = schemaPath === "" ? undefined : definitionOf(await readJsonFile(schemaPath));
-  using cluster = new ClusterTables(context);
+  using cluster = new ClusterTables(context, context.io.interruption());
   const destinationOf = (name: string | undefined): Destination => {
     const chosen = textFlag(argv, "dest-table") || name;
     if (chosen === undefined) {

@@ -117,8 +117,13 @@ export class Mirror {
     io.line(String(this.#destination.count));
   }
 
+  /** Makes `run` reject. */
+  fail(error: unknown): void {
+    this.#ending.abort(error);
+  }
+
   #runInBackground(task: Promise<never>): void {
-    task.catch((error: unknown) => this.#ending.abort(error));
+    task.catch((error: unknown) => this.fail(error));
   }
 
   async #mirror(): Promise<void> {

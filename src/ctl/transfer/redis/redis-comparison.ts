@@ -1,7 +1,11 @@
 // import --redis --verify: compares the source and the cluster key by key, and writes nothing.
 
 import { isDeepStrictEqual } from "node:util";
-import type { RdbValue } from "../../../protocols/redis/rdb/saved-file.ts";
+import {
+  HyperLogLog,
+  isHyperLogLog,
+  type RdbValue,
+} from "../../../protocols/redis/rdb/saved-file.ts";
 import { type Arguments, type Context, isSet } from "../../command-line/context.ts";
 import { CommandError, exitCodes } from "../../command-line/failure.ts";
 import { visible } from "../../output/visible.ts";
@@ -170,11 +174,17 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("latin1");
 }
 
+/** Servers differ in how they pack a HyperLogLog, and in when they cache its count. */
+function withPlainRegisters(text: Uint8Array): Uint8Array {
+  const counter = isHyperLogLog(text) ? HyperLogLog.read(text) : undefined;
+  return counter?.registerValues ?? text;
+}
+
 /** What clients can tell of a value, whatever its encoding and the order in which it was saved. */
 function contentOf(value: RdbValue, nowMs: number): readonly unknown[] {
   switch (value.type) {
     case "string":
-      return [Buffer.from(value.text)];
+      return [Buffer.from(withPlainRegisters(value.text))];
     case "list":
       return Array.from(value.elements, textOf);
     case "set":

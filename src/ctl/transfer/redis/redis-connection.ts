@@ -37,6 +37,7 @@ export class RedisConnection implements Disposable {
   readonly #address: RedisAddress;
   readonly #replies = new ReplyReader();
   readonly #waiting: Waiting[] = [];
+  readonly #pings: NodeJS.Timeout;
   #failure: Error | undefined;
   #onMessage: ((message: RedisReply) => void) | undefined;
 
@@ -47,8 +48,8 @@ export class RedisConnection implements Disposable {
     socket.on("error", (error) => this.#fail(textOf(error)));
     socket.on("close", () => this.#fail("the connection was closed"));
     socket.setTimeout(timeouts.answerMs).on("timeout", () => void this.#endIfSilent());
-    const pings = setInterval(() => this.#keepAlive(), keepAliveMs).unref();
-    socket.on("close", () => clearInterval(pings));
+    this.#pings = setInterval(() => this.#keepAlive(), keepAliveMs).unref();
+    socket.on("close", () => clearInterval(this.#pings));
   }
 
   /** Connects and logs in. Fails with CommandError. */
@@ -112,6 +113,12 @@ export class RedisConnection implements Disposable {
     return messages as AsyncIterable<[RedisReply]>;
   }
 
+  /** For a caller that reads the socket by itself from now on. No reply may be pending. */
+  detach(): Socket {
+    clearInterval(this.#pings);
+    return this.#socket.removeAllListeners("data").pause();
+  }
+
   /** Stops waiting for pending replies. Only for read-only use. */
   interrupt(): void {
     this.#failure ??= new CommandError(exitCodes.interrupted, "interrupted");
@@ -169,27 +176,60 @@ export class RedisConnection implements Disposable {
   }
 }
 
-function bytesOfCommands(commands: readonly Words[]): Uint8Array {
-  const parts: Uint8Array[] = [];
-  let text = "";
+export function bytesOfCommands(commands: readonly Words[]): Uint8Array {
+  const bytes = Buffer.allocUnsafe(commands.reduce((sum, words) => sum + requestBytesOf(words), 0));
+  let at = 0;
+  const writeText = (text: string): void => {
+    for (let index = 0; index < text.length; index++) {
+      bytes[at++] = text.charCodeAt(index);
+    }
+  };
   for (const words of commands) {
-    text += `*${words.length}\r\n`;
+    writeText(`*${words.length}\r\n`);
     for (const word of words) {
-      text += `$${word.length}\r\n`;
+      writeText(`$${word.length}\r\n`);
       if (typeof word === "string") {
-        text += word;
+        writeText(word);
       } else {
-        parts.push(Buffer.from(text, "latin1"), word);
-        text = "";
+        bytes.set(word, at);
+        at += word.length;
       }
-      text += "\r\n";
+      writeText("\r\n");
     }
   }
-  return Buffer.concat([...parts, Buffer.from(text, "latin1")]);
+  return bytes;
 }
 
-/** To the first endpoint that answers, as a Redis client. Fails with CommandError. */
-export async function connectToCluster(connection: Connection): Promise<RedisConnection> {
+/** In RESP. */
+export function requestBytesOf(words: Words): number {
+  let sizeBytes = String(words.length).length + 3;
+  for (const { length } of words) {
+    sizeBytes += String(length).length + length + 5;
+  }
+  return sizeBytes;
+}
+
+/** Whether trying again may help. A login that was refused would be refused again. */
+export function isOutage(error: unknown): error is CommandError {
+  return (
+    error instanceof CommandError &&
+    error.exitCode === exitCodes.badConnection &&
+    !error.message.includes("WRONGPASS")
+  );
+}
+
+/** An error reply as an error. One that passes by itself counts as an outage. */
+export function errorOf(server: string, { text }: RedisRefusal, hint?: string): CommandError {
+  const passes = /^(?:TRYAGAIN|CLUSTERDOWN|LOADING|BUSY|MASTERDOWN|NOMASTERLINK) /.test(text);
+  const exitCode = passes ? exitCodes.badConnection : exitCodes.error;
+  return new CommandError(exitCode, `${server}: ${text}`, passes ? undefined : hint);
+}
+
+/**
+ * To the first endpoint that answers, as a Redis client. `turn` rotates the endpoints. Fails with
+ * CommandError.
+ */
+export async function connectToCluster(connection: Connection, turn = 0): Promise<RedisConnection> {
   if (connection.token !== undefined) {
     throw new CommandError(
       exitCodes.badArguments,
@@ -199,7 +239,9 @@ export async function connectToCluster(connection: Connection): Promise<RedisCon
   }
   const timeouts = timeoutsOf(connection);
   let failure: unknown;
-  for (const endpoint of connection.endpoints) {
+  const { endpoints } = connection;
+  const first = turn % endpoints.length;
+  for (const endpoint of [...endpoints.slice(first), ...endpoints.slice(0, first)]) {
     try {
       const address = {
         name: endpoint,

@@ -7,13 +7,16 @@ import { informationOf } from "./redis-source.ts";
 /** A fraction of the quota. Eviction begins there, or later in a large store. */
 const usableShare = 0.9;
 
+export const evictionHint =
+  "raise maxmemory, or set maxmemory-policy to noeviction; --allow-eviction imports all the same";
+
 export class EvictionCheck {
-  readonly #target: RedisConnection;
+  readonly #target: Pick<RedisConnection, "run">;
   #evictedBefore: string | undefined;
   /** As of the last `risk`. */
   evicts = false;
 
-  constructor(target: RedisConnection) {
+  constructor(target: Pick<RedisConnection, "run">) {
     this.#target = target;
   }
 

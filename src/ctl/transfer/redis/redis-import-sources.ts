@@ -3,7 +3,7 @@
 import { createReadStream } from "node:fs";
 import { appendFile, stat } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import { fromUtf8 } from "../../../base/index.ts";
+import { isDeepStrictEqual } from "node:util";
 import type { SavedExtras } from "../../../protocols/redis/rdb/saved-file.ts";
 import { type Arguments, type Context, isSet } from "../../command-line/context.ts";
 import { CommandError, exitCodes } from "../../command-line/failure.ts";
@@ -12,25 +12,32 @@ import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connectio
 import { exportRedis } from "./redis-export.ts";
 import { type ImportRun, RedisImport } from "./redis-import.ts";
 import {
+  isMember,
   keysOfFile,
   parseRedisUrl,
   type RedisKey,
+  type RedisLibraryCode,
   RedisServerKeys,
   type RedisUrl,
 } from "./redis-source.ts";
+import { shardsOf } from "./redis-shards.ts";
+import { followRedis } from "../follow/follower.ts";
 import { createSpool } from "../spool.ts";
-import { RedisComparison } from "./redis-comparison.ts";
 
 /** A source server is checked for writes after this many keys. */
 const keysBetweenChecks = 1_000;
 
 const saveHint = "start Redis on the append-only files, and import what its SAVE writes";
-const shardHint = "import one node of each shard, with --allow-shard";
+const shardHint = "give the address of a node, or import the file of each shard with --allow-shard";
 
 /** Pruning after one shard would delete the keys of the others. */
 const exclusions = {
   prune: ["allow-shard", "skip-existing", "dry-run", "verify"],
   verify: ["skip-existing", "dry-run"],
+  follow: [
+    ...["prefix", "dest-prefix", "no-dest-prefix", "skip-existing", "dry-run", "verify"],
+    ...["allow-shard", "allow-stale", "skip-unsupported"],
+  ],
 };
 
 export async function importRedis(
@@ -48,26 +55,41 @@ export async function importRedis(
     );
   }
   for (const [flag, others] of Object.entries(exclusions)) {
-    const other = others.find((name) => isSet(argv, flag) && isSet(argv, name));
+    const other = others.find((name) => isSet(argv, flag) && Boolean(argv[name]));
     if (other !== undefined) {
       throw new CommandError(exitCodes.badArguments, `--${flag} cannot be used with --${other}`);
     }
   }
   const url = parseRedisUrl(source);
+  if (isSet(argv, "follow")) {
+    if (url === undefined) {
+      throw new CommandError(
+        exitCodes.badArguments,
+        "--follow needs the address of a Redis server",
+      );
+    }
+    return followRedis(context, argv, url);
+  }
   using target = isSet(argv, "dry-run") ? undefined : await connectToCluster(context.connection);
   const run =
     target !== undefined && isSet(argv, "verify")
-      ? new RedisComparison(context, argv, target, url?.databaseIndex)
+      ? new (await import("./redis-comparison.ts")).RedisComparison(
+          context,
+          argv,
+          target,
+          url?.databaseIndex,
+        )
       : new RedisImport(context, argv, target, url?.databaseIndex);
   if (url === undefined) {
     await checkIsSavedFile(source);
     await importFile(run, source, undefined);
   } else {
     using server = await RedisConnection.open(url, timeoutsOf(context.connection));
-    // INFO of a member is that of Redis, and counts no writes.
-    const art = await server.run(["LOLWUT"]);
-    const isMember = art instanceof Uint8Array && fromUtf8(art).startsWith("Quorate");
-    await (isMember ? importMember : importServer)(context, run, server, url);
+    if (await isMember(server)) {
+      await importMember(context, run, server, url);
+    } else {
+      await importServer(context, run, server, url, isSet(argv, "allow-shard"));
+    }
   }
   run.finish();
 }
@@ -146,55 +168,89 @@ async function importMember(
       `${url.name} is a member of Quorate before 0.3.0, and cannot give the keys of one moment`,
       "upgrade it; or stop its writers and give --allow-stale",
     );
-    await importServer(context, run, member, url);
+    await importServers(
+      run,
+      [new RedisServerKeys(member, url.name, context.io.interruption())],
+      url,
+    );
   } else {
     await importFile(run, spool.path, url.databaseIndex);
   }
 }
 
-/** It is read twice too, and must not change from the first key to the last. */
+/** A node of a Redis Cluster stands for all its masters, unless `isAlone`. */
 async function importServer(
   context: Context,
   run: ImportRun,
   connection: RedisConnection,
-  { name, databaseIndex }: RedisUrl,
+  url: RedisUrl,
+  isAlone: boolean,
 ): Promise<void> {
-  const server = new RedisServerKeys(connection, name, context.io.interruption());
-  if (await server.isShard()) {
-    run.refuseUnless("allow-shard", `${name} is one node of a Redis Cluster`, shardHint);
+  const interruption = context.io.interruption();
+  const server = new RedisServerKeys(connection, url.name, interruption);
+  if (!(await server.isShard())) {
+    return importServers(run, [server], url);
+  }
+  if (isAlone) {
     // Otherwise a replica redirects to its master.
     await connection.run(["READONLY"]);
+    return importServers(run, [server], url);
   }
-  const checkUnchanged = async (): Promise<void> => {
+  using stack = new DisposableStack();
+  const masters: RedisServerKeys[] = [];
+  for (const { master } of await shardsOf(connection, url)) {
+    const opened = stack.use(await RedisConnection.open(master, timeoutsOf(context.connection)));
+    masters.push(new RedisServerKeys(opened, master.name, interruption));
+  }
+  await importServers(run, masters, url);
+}
+
+/** They are read twice too, and must not change from the first key to the last. */
+async function importServers(
+  run: ImportRun,
+  servers: readonly RedisServerKeys[],
+  { databaseIndex }: RedisUrl,
+): Promise<void> {
+  const checkUnchanged = async (server: RedisServerKeys): Promise<void> => {
     const doubt = await server.doubt();
     if (doubt !== undefined) {
       const hint = `${doubt.hint}; --allow-stale takes keys that may be missing or outdated`;
-      run.refuseUnless("allow-stale", `${name} ${doubt.text}`, hint);
+      run.refuseUnless("allow-stale", `${server.name} ${doubt.text}`, hint);
     }
   };
-  await checkUnchanged();
   const { from, takesAll } = run.prefixes;
-  const onDenied = (text: string): void =>
-    run.refuseUnless(
-      "skip-unsupported",
-      `${name} does not show its libraries of functions: ${text}`,
-      "give the user +function|dump; --skip-unsupported leaves them out",
-    );
-  const libraries = takesAll ? await server.libraries(onDenied) : [];
-  const databases = [...(await server.databases()).keys()].filter(
-    (index) => databaseIndex === undefined || databaseIndex === index,
-  );
+  const libraries: RedisLibraryCode[] = [];
+  const databases: (readonly [RedisServerKeys, number])[] = [];
+  for (const server of servers) {
+    await checkUnchanged(server);
+    const onDenied = (text: string): void =>
+      run.refuseUnless(
+        "skip-unsupported",
+        `${server.name} does not show its libraries of functions: ${text}`,
+        "give the user +function|dump; --skip-unsupported leaves them out",
+      );
+    const own = takesAll ? await server.libraries(onDenied) : [];
+    // Each shard has its own copy.
+    libraries.push(...own.filter((code) => !libraries.some((it) => isDeepStrictEqual(it, code))));
+    for (const index of (await server.databases()).keys()) {
+      if (databaseIndex === undefined || databaseIndex === index) {
+        databases.push([server, index]);
+      }
+    }
+  }
   async function* keys(): AsyncGenerator<RedisKey, void> {
     let count = 0;
-    for (const index of databases) {
+    for (const [server, index] of databases) {
       for await (const key of server.keys(index, from)) {
         yield key;
         if (++count % keysBetweenChecks === 0) {
-          await checkUnchanged();
+          await checkUnchanged(server);
         }
       }
     }
-    await checkUnchanged();
+    for (const server of servers) {
+      await checkUnchanged(server);
+    }
   }
   await run.check(keys());
   await run.complete(libraries, keys(), false);

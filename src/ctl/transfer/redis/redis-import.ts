@@ -8,7 +8,7 @@ import { CommandError, exitCodes, failIfInterrupted } from "../../command-line/f
 import { visible } from "../../output/visible.ts";
 import { KeyPrefixes } from "../key-prefixes.ts";
 import type { RedisConnection } from "./redis-connection.ts";
-import { EvictionCheck } from "./redis-eviction.ts";
+import { EvictionCheck, evictionHint } from "./redis-eviction.ts";
 import { RedisRefusal } from "./redis-replies.ts";
 import {
   needsParts,
@@ -35,9 +35,6 @@ const batchBytesMax = 1024 * 1024;
 const stringBytesMax = 512 * 1024 * 1024;
 const requestBytesMax = 60 * 1024 * 1024;
 const stringTooLong = "a string may have 512 MiB at most, or 64 MiB during an upgrade";
-
-const evictionHint =
-  "raise maxmemory, or set maxmemory-policy to noeviction; --allow-eviction imports all the same";
 
 /** Flags that accept a loss of data. */
 export type LossFlag = "allow-stale" | "allow-shard" | "allow-eviction" | "skip-unsupported";
@@ -375,7 +372,10 @@ export class RedisImport implements ImportRun {
 }
 
 /** Why no cluster would accept the entry. */
-async function faultOf({ databaseIndex, dumped }: Entry): Promise<string | undefined> {
+export async function faultOf({
+  databaseIndex,
+  dumped,
+}: Pick<Entry, "databaseIndex" | "dumped">): Promise<string | undefined> {
   if (databaseIndex >= databasesMax) {
     return `there are ${databasesMax} databases`;
   }

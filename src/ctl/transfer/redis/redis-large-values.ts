@@ -10,6 +10,7 @@ import type { RdbValue } from "../../../protocols/redis/rdb/saved-file.ts";
 import { failIfInterrupted } from "../../command-line/failure.ts";
 import type { RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
+import type { ValueParts } from "./redis-value-parts.ts";
 
 /** A RESTORE blocks all other writes: for this many elements, a tenth of a second. */
 const wholeElementsMax = 20_000;
@@ -38,7 +39,9 @@ export async function needsParts(dumped: Uint8Array): Promise<boolean> {
   }
   const value = await readDump(dumped);
   const { elementCountOf } = await import("./redis-value-parts.ts");
-  return value !== undefined && elementCountOf(value) > wholeElementsMax;
+  // It may have been compressed.
+  const isLong = value?.type === "string" && value.text.length > wholeBytesMax;
+  return isLong || (value !== undefined && elementCountOf(value) > wholeElementsMax);
 }
 
 /**
@@ -54,16 +57,12 @@ export async function writeInParts(
   if (skipsExisting && (await target.run(["EXISTS", key])) === 1) {
     return "BUSYKEY";
   }
-  // It begins with the key, so that the same ACL patterns usually match.
-  const name = Buffer.concat([key, Buffer.from(`:import:${randomBytes(8).toString("hex")}`)]);
-  const value = await readDump(dumped);
-  if (value === undefined) {
+  const name = stagingKeyOf(key);
+  const parts = await partsOf(name, dumped);
+  if (parts === undefined) {
     return "ERR Bad data format";
   }
-  const { dumpOf, rdbValueBytes } = await loadFormat();
-  const { splitValue } = await import("./redis-value-parts.ts");
-  const parts = splitValue(name, value);
-  const first = dumpOf(rdbValueBytes(parts.first), dumpVersion);
+  const { value, first } = parts;
   const expiry = String(Date.now() + unfinishedMsMax);
   let refusal = refusalOf([await target.run(["RESTORE", name, expiry, first, "ABSTTL"])]);
   if (refusal !== undefined) {
@@ -84,6 +83,29 @@ export async function writeInParts(
     failIfInterrupted(interruption);
   }
   return refusal;
+}
+
+/** It begins with the key, so that the same ACL patterns usually match. */
+export function stagingKeyOf(key: Uint8Array): Uint8Array {
+  return Buffer.concat([key, Buffer.from(`:import:${randomBytes(8).toString("hex")}`)]);
+}
+
+interface Parts extends Pick<ValueParts, "rest"> {
+  readonly value: RdbValue;
+  /** For RESTORE. */
+  readonly first: Uint8Array;
+}
+
+/** Undefined for a value that cannot be read. */
+export async function partsOf(name: Uint8Array, dumped: Uint8Array): Promise<Parts | undefined> {
+  const value = await readDump(dumped);
+  if (value === undefined) {
+    return undefined;
+  }
+  const { dumpOf, rdbValueBytes } = await loadFormat();
+  const { splitValue } = await import("./redis-value-parts.ts");
+  const { first, rest } = splitValue(name, value);
+  return { value, first: dumpOf(rdbValueBytes(first), dumpVersion), rest };
 }
 
 /** Renames the staging key `name`, if it is complete. Resolves with the error, if any. */

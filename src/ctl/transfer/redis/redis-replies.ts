@@ -19,7 +19,7 @@ export class RedisReplyError extends Error {
 const lineEnd = "\r\n";
 /** A dump may be longer than any string. */
 const bulkBytesMax = 2_000_000_000;
-const elementsMax = 1_000_000;
+const elementsMax = 10_000_000;
 const depthMax = 8;
 
 export class ReplyReader {

@@ -3,7 +3,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { unescape } from "node:querystring";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { totalLength } from "../../../base/index.ts";
+import { fromUtf8, totalLength } from "../../../base/index.ts";
 import type { SavedExtras } from "../../../protocols/redis/rdb/saved-file.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../../command-line/failure.ts";
 import type { RedisAddress, RedisConnection } from "./redis-connection.ts";
@@ -16,6 +16,8 @@ export interface RedisKey {
   readonly deadlineMs: number;
   /** As DUMP gives it; undefined for a value that is too long. */
   dumped(): Uint8Array | undefined;
+  /** The value if it is a short string, which costs both sides less to write by SET. */
+  readonly text?: Uint8Array | undefined;
 }
 
 export const databasesMax = 16;
@@ -28,7 +30,7 @@ export async function* keysOfFile(
   path: string,
   extras?: SavedExtras,
 ): AsyncGenerator<RedisKey, void> {
-  const { dumpOf, RdbFormatError, savedKeys } = await import(
+  const { dumpOf, RdbFormatError, savedKeys, shortTextOf } = await import(
     "../../../protocols/redis/rdb/saved-file.ts"
   );
   const file = openSync(path, "r");
@@ -44,7 +46,8 @@ export async function* keysOfFile(
         hasRead = false;
         await nextTurn();
       }
-      yield { databaseIndex, key, deadlineMs, dumped: () => value && dumpOf(value, version) };
+      const dumped = (): Uint8Array | undefined => value && dumpOf(value, version);
+      yield { databaseIndex, key, deadlineMs, dumped, text: value && shortTextOf(value) };
     }
   } catch (error) {
     throw error instanceof RdbFormatError
@@ -105,17 +108,24 @@ function has(reply: RedisReply, text: string): boolean {
 
 /** The fields of INFO; undefined for a user who may not ask. */
 export async function informationOf(
-  server: RedisConnection,
+  server: Pick<RedisConnection, "run">,
   ...sections: readonly string[]
 ): Promise<ReadonlyMap<string, string> | undefined> {
   const reply = await server.run(["INFO", ...sections]);
-  if (!(reply instanceof Uint8Array)) {
-    return undefined;
-  }
+  return reply instanceof Uint8Array ? fieldsOf(reply) : undefined;
+}
+
+export function fieldsOf(reply: Uint8Array): ReadonlyMap<string, string> {
   const lines = Buffer.from(reply)
     .toString()
     .matchAll(/^(\w+):(.*)$/gm);
   return new Map(lines.map(([, name = "", value = ""]) => [name, value]));
+}
+
+/** Whether it is a member of Quorate, whose INFO is that of Redis. */
+export async function isMember(server: RedisConnection): Promise<boolean> {
+  const art = await server.run(["LOLWUT"]);
+  return art instanceof Uint8Array && fromUtf8(art).startsWith("Quorate");
 }
 
 /** Of the cluster. Rejects with CommandError for a user who may not ask. */
@@ -133,8 +143,8 @@ interface Doubt {
 
 /** Reads a running server. A key may come twice. */
 export class RedisServerKeys {
+  readonly name: string;
   readonly #server: RedisConnection;
-  readonly #name: string;
   readonly #interruption: AbortSignal;
   /** Adapts to the size of the values received. */
   #keysAtOnce = 1;
@@ -143,7 +153,7 @@ export class RedisServerKeys {
 
   constructor(server: RedisConnection, name: string, interruption: AbortSignal) {
     this.#server = server;
-    this.#name = name;
+    this.name = name;
     this.#interruption = interruption;
   }
 
@@ -202,7 +212,7 @@ export class RedisServerKeys {
       ? undefined
       : {
           text: "is written to while it is read",
-          hint: "stop its writers, or import the file of redis-cli --rdb, which is of one moment",
+          hint: "stop its writers, or give --follow",
         };
   }
 
@@ -282,7 +292,7 @@ export class RedisServerKeys {
 
   #check(reply: RedisReply | undefined): RedisReply {
     if (reply === undefined || reply instanceof RedisRefusal) {
-      throw new CommandError(exitCodes.error, `${this.#name}: ${reply?.text ?? "no answer"}`);
+      throw new CommandError(exitCodes.error, `${this.name}: ${reply?.text ?? "no answer"}`);
     }
     return reply;
   }
@@ -298,6 +308,6 @@ export class RedisServerKeys {
   }
 
   #surprise(): never {
-    throw new CommandError(exitCodes.error, `${this.#name}: an answer is not what Redis answers`);
+    throw new CommandError(exitCodes.error, `${this.name}: an answer is not what Redis answers`);
   }
 }
