@@ -239,7 +239,7 @@ describe("text", () => {
     const skip = /\b(?:it|test|describe|bench)\s*\.\s*(?:skip|only|todo|fails)\b/;
     // Only where the other program may not be installed; with CI=true it must be.
     const besideOthers =
-      /^test\/(?:conformance|ctl|dashboard|deploy|terminal|.+\/(?:etcd-snapshot|compare))/;
+      /^test\/(?:conformance|ctl|dashboard|deploy|terminal|.+\/(?:etcd-snapshot|compare|manual))/;
     const conditional = /\b(?:it|test|describe)\s*\.\s*(?:skipIf|runIf)\b/;
     const breaches = others.filter(
       ({ code, path }) => skip.test(code) || (conditional.test(code) && !besideOthers.test(path)),

@@ -2,9 +2,9 @@
 // that BullMQ itself hands out again, because their worker could not renew its lock in time.
 
 import { Queue, Worker } from "bullmq";
-import { Redis } from "ioredis";
 import { expect, test } from "vitest";
 import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
+import { leaderOf } from "./leader.ts";
 
 const jobsCount = 1_000;
 const kills = 3;
@@ -13,24 +13,6 @@ const timeout = 60_000;
 
 function addressOf({ options }: MemberProcess): { host: string; port: number } {
   return { host: "127.0.0.1", port: options.clientPort };
-}
-
-async function leads(member: MemberProcess): Promise<boolean> {
-  const redis = new Redis(addressOf(member));
-  try {
-    const [role] = (await redis.role()) as readonly unknown[];
-    return role === "master";
-  } finally {
-    redis.disconnect();
-  }
-}
-
-async function leaderOf({ members }: ClusterProcesses): Promise<MemberProcess> {
-  const find = async (): Promise<MemberProcess | undefined> =>
-    members[(await Promise.all(members.map(leads))).indexOf(true)];
-  let leader = await find();
-  await expect.poll(async () => (leader ??= await find()), { timeout }).toBeDefined();
-  return leader as MemberProcess;
 }
 
 /** Again while the outcome is unknown, as applications do: the same id adds nothing twice. */

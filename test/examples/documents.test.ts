@@ -39,7 +39,10 @@ function blocksOf(path: string, page: string): Block[] {
 const readme = { path: "README.md", text: readFileSync(join(root, "README.md"), "utf8") };
 const pages = [readme, ...["docs", "examples"].flatMap((name) => readSources(root, name, [".md"]))];
 const blocks = pages.flatMap(({ path, text }) => blocksOf(path, text));
-const programs = blocks.filter(({ language }) => ["js", "ts"].includes(language));
+// test/cluster/manual/redis-failover.test.ts runs its page.
+const programs = blocks.filter(
+  ({ name, language }) => ["js", "ts"].includes(language) && !name.includes("redis-failover"),
+);
 /** What the programs use besides the package. */
 const packages = [
   ...["zod", "keyv", "cache-manager", "unstorage", "express", "express-rate-limit"],
@@ -177,7 +180,8 @@ describe("commands in the documents", () => {
   const incomplete = /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top)\b/;
   // test/conformance/migrating.test.ts and test/deploy/first-cluster.system.test.ts run their
   // pages.
-  const manuals = /^(?:README|docs-(?:etcd|redis|operations-(?!first-cluster|security)))/;
+  const manuals =
+    /^(?:README|docs-(?:etcd|redis(?!-failover)|operations-(?!first-cluster|security|sharding)))/;
   const commands = blocks
     .filter(({ name, language }) => language === "sh" && manuals.test(name))
     .flatMap(({ text }) => text.replaceAll("\\\n", " ").split("\n"))
