@@ -1,6 +1,6 @@
 // Whatever a command is given, it uses no key but those to which its caller needs permission.
 
-import { expect, it, vi } from "vitest";
+import { afterAll, expect, it, vi } from "vitest";
 import { equalBytes, SeededRng } from "../../../../src/base/index.ts";
 import { commands } from "../../../../src/protocols/redis/commands/index.ts";
 import {
@@ -17,11 +17,13 @@ import { answerHere, drawSequence } from "../compare/compare.ts";
 /** Of the record of a key (keyspace/records.ts). */
 const headPrefix = 1;
 
-it("uses only keys that are checked", () => {
-  const seed = chosenSeed();
+let checked = 0;
+afterAll(() => expect(checked).toBeGreaterThan(2_000));
+
+it.each([0, 1, 2, 3, 4])("uses only keys that are checked, part %i", (part) => {
+  const seed = chosenSeed() + part;
   const rng = new SeededRng(seed);
-  let checked = 0;
-  for (let sequence = 0; sequence < 250; sequence++) {
+  for (let sequence = 0; sequence < 50; sequence++) {
     const world = new CommandWorld();
     const heads: Uint8Array[] = [];
     const transact = world.store.transact.bind(world.store);
@@ -61,5 +63,4 @@ it("uses only keys that are checked", () => {
       }
     }
   }
-  expect(checked).toBeGreaterThan(2_000);
 });

@@ -9,7 +9,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { release02Level, release03Level, SeededRng } from "../../../../src/base/index.ts";
 import type { Revision } from "../../../../src/base/index.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
@@ -69,13 +69,19 @@ it("has a line for every command", () => {
   expect(new Set(names)).toEqual(new Set(loggedCommands.keys()));
 });
 
-it("executes commands as release 0.2 does at its feature level", async () => {
+describe("at the feature level of each release", () => {
   const replica = new Replica({}, release02Level);
-  replica.isLoadingAtOnce = true;
-  replica.level = release02Level;
-  preparations.forEach((line) => replica.apply(line));
-  replica.disk.checkpoint();
-  const lines = texts.map((text) => {
+  const lines: string[] = [];
+  const partLength = 50;
+
+  beforeAll(() => {
+    replica.isLoadingAtOnce = true;
+    replica.level = release02Level;
+    preparations.forEach((line) => replica.apply(line));
+    replica.disk.checkpoint();
+  });
+
+  function lineOf(text: string): string {
     let line = text;
     for (const level of levels) {
       replica.level = level;
@@ -83,6 +89,15 @@ it("executes commands as release 0.2 does at its feature level", async () => {
       line += line.endsWith(outcome) ? "" : ` | ${replica.level}${outcome}`;
     }
     return `${line}\n`;
+  }
+
+  const starts = texts.map((_, at) => at).filter((at) => at % partLength === 0);
+
+  it.each(starts)("executes the commands from line %i on without a fault", (start) => {
+    expect(() => lines.push(...texts.slice(start, start + partLength).map(lineOf))).not.toThrow();
   });
-  await expect(lines.join("")).toMatchFileSnapshot(file);
-}, 30_000);
+
+  it("has the outcomes that the release had", async () => {
+    await expect(lines.join("")).toMatchFileSnapshot(file);
+  });
+});
