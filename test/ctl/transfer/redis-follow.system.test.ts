@@ -167,6 +167,30 @@ describe.skipIf(!isRedisInstalled())("import --redis --follow", () => {
     await migration.finish(await migration.follow());
   }, 120_000);
 
+  it("keeps the cluster's own libraries, and its copy if the source has other slots", async () => {
+    const { endpoint, target } = await openTarget();
+    await using server = await startRedis();
+    await clientOf(server.port).set("a", "1");
+    const migration = new Migration(`127.0.0.1:${server.port}`, [endpoint]);
+    await target.function("LOAD", "#!lua name=own\nredis.register_function('own',function()end)");
+    const refused = migration.start();
+    await expect.poll(() => refused.out + refused.err).toContain("its own clients have written");
+    await target.function("DELETE", "own");
+    await migration.finish(await migration.follow());
+
+    const [busPort] = await freePorts(1);
+    await using empty = await startRedis(
+      "--cluster-enabled",
+      "yes",
+      "--cluster-port",
+      `${busPort}`,
+    );
+    await runLines(clientOf(empty.port), "CLUSTER ADDSLOTSRANGE 0 16383");
+    const other = new Migration(`127.0.0.1:${empty.port}`, [endpoint]).start();
+    await expect.poll(() => other.out + other.err).toMatch(/other slots.*\nHint: .*--prune/);
+    expect(await target.get("a")).toBe("1");
+  });
+
   it("needs no more permissions than the manual names", async () => {
     const { server, source } = await open();
     const { endpoint } = await openTarget();

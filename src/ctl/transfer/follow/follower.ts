@@ -172,7 +172,7 @@ class Follower {
 
   async #resume(shards: readonly FollowedShard[], scope: Scope, from: Position): Promise<void> {
     if (shards.some(({ shard }) => from.shards[shard.slots] === undefined)) {
-      throw new CopyNeeded("the shards have other slots now");
+      throw this.#doubt("the source has other slots than those that were followed");
     }
     for (const followed of shards) {
       const { slots, master } = followed.shard;
@@ -182,16 +182,19 @@ class Follower {
         throw new CopyNeeded(`${master.name} has dropped writes from its repl-backlog-size`);
       }
       if (otherId !== undefined) {
-        // It may have started empty, and the destination may have the only copy.
-        const text = `${master.name} has another history than the one that was followed`;
-        const hint = "it may have lost data; --prune replaces all keys of the cluster by its own";
-        throw isSet(this.#argv, "prune")
-          ? new CopyNeeded(text)
-          : new CommandError(exitCodes.error, text, hint);
+        throw this.#doubt(`${master.name} has another history than the one that was followed`);
       }
     }
     this.#mark(shards, from.sourceMs);
     this.#context.io.line("following the writes of the source from where they were left");
+  }
+
+  /** The source may have started empty, and the destination may have the only copy. */
+  #doubt(text: string): Error {
+    const hint = "it may have lost data; --prune replaces all keys of the cluster by its own";
+    return isSet(this.#argv, "prune")
+      ? new CopyNeeded(text)
+      : new CommandError(exitCodes.error, text, hint);
   }
 
   /** Slots may move to a master that is not followed. */

@@ -33,7 +33,8 @@ const batchKeysMax = 1_000;
 const batchBytesMax = 1024 * 1024;
 
 const stringBytesMax = 512 * 1024 * 1024;
-const requestBytesMax = 60 * 1024 * 1024;
+/** Members close the connection for a request of 64 MiB. */
+export const requestBytesMax: number = 60 * 1024 * 1024;
 const stringTooLong = "a string may have 512 MiB at most, or 64 MiB during an upgrade";
 
 /** Flags that accept a loss of data. */

@@ -18,7 +18,7 @@ import {
   requestBytesOf,
   type Words,
 } from "./redis-connection.ts";
-import { nameOf } from "./redis-import.ts";
+import { nameOf, requestBytesMax } from "./redis-import.ts";
 import { needsParts, partsOf, stagingKeyOf, unreadBytesMax } from "./redis-large-values.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
 import { databasesMax, type RedisKey, type RedisLibraryCode } from "./redis-source.ts";
@@ -52,8 +52,6 @@ const server = "the destination";
 const tooMuch = /^(?:too many elements|too much work|request is too large)/;
 const batchLengthMax = 2_000;
 const batchBytesMax = 512 * 1024;
-/** Members close the connection for a request of 64 MiB. */
-const requestBytesMax = 60 * 1024 * 1024;
 const retryMs = 100;
 /** For how long it waits for the cluster once it is told to stop. */
 const lastOutageMsMax = 15_000;
@@ -94,7 +92,7 @@ export class ReplicaWriter implements Disposable {
       throw reply.text.startsWith("NOTEMPTY")
         ? new CommandError(
             exitCodes.error,
-            `${server} has keys that its own clients have written`,
+            `${server} has keys or libraries that its own clients have written`,
             "--prune deletes them",
           )
         : errorOf(server, reply, "it takes the user root, and members of 0.3.0 or later");

@@ -5,7 +5,9 @@ import { fromUtf8, release03Level, utf8 } from "../../../base/index.ts";
 import {
   Abort,
   commonDatabase,
+  databasesMax,
   fromUnixMs,
+  functionDatabase,
   hasDatabase,
   isOutdated,
   type KeySpace,
@@ -40,10 +42,12 @@ function claim({ keySpace }: CommandContext, args: Args): Reply {
     if (stored !== undefined && stored.owner !== "") {
       throw new ErrorReply("ERR other databases are replicas already");
     }
-    for (let index = 0; index <= commonDatabase; index++) {
-      if (hasDatabase({ databases }, index) && keySpace.database(index).liveKeyCount > 0) {
-        throw new ErrorReply("NOTEMPTY the databases have keys");
-      }
+    const all = Array.from({ length: commonDatabase + 1 }, (_, index) => index);
+    const claimed = all.filter((index) => hasDatabase({ databases }, index));
+    // Whoever has all of Redis' databases replaces the libraries of functions too.
+    const replaced = claimed.length < databasesMax ? claimed : [...claimed, functionDatabase];
+    if (replaced.some((index) => keySpace.database(index).liveKeyCount > 0)) {
+      throw new ErrorReply("NOTEMPTY there are keys or libraries of functions");
     }
   }
   const kept = old === undefined || isOutdated(old, keySpace.clockMs) ? undefined : old;
