@@ -18,10 +18,10 @@ import {
 import type { TableSource } from "./source.ts";
 
 /** As BatchWriteItem allows. */
-const batchItemsMax = 25;
-const batchLengthTarget = 256 * 1024;
-const batchesInFlight = 16;
-const pollMs = 100;
+export const batchItemsMax = 25;
+export const batchLengthTarget: number = 256 * 1024;
+export const batchesInFlight = 16;
+export const pollMs = 100;
 
 export class Destination {
   readonly name: string;

@@ -14,12 +14,12 @@ import {
   indexCreationOf,
   isActive,
 } from "../dynamodb/definition.ts";
-
-/** As BatchWriteItem allows. */
-const batchItemsMax = 25;
-const batchLengthTarget = 256 * 1024;
-const batchesInFlight = 16;
-const pollMs = 100;
+import {
+  batchesInFlight,
+  batchItemsMax,
+  batchLengthTarget,
+  pollMs,
+} from "../dynamodb/destination.ts";
 
 export function unlessMissing(error: unknown): undefined {
   if (!isApiError(error, "ResourceNotFoundException")) {
