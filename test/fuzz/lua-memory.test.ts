@@ -11,7 +11,8 @@ import { noWorkLimits, Work } from "../../src/state/keyspace/index.ts";
 import { drawLuaCall } from "../protocols/redis/compare/lua-calls.ts";
 import { chosenSeed } from "../support/seed.ts";
 
-const rounds = 300;
+const parts = [0, 1, 2, 3, 4];
+const rounds = 60;
 const callsPerRound = 40;
 const guardBytes = 32;
 const stepsMax = 5_000_000;
@@ -99,8 +100,8 @@ function run(engine: LuaEngine, script: string, filling: number): Reply {
   }
 }
 
-it("scripts touch only the memory that they have allocated", () => {
-  const rng = new SeededRng(chosenSeed());
+it.for(parts)("scripts touch only the memory that they have allocated, part %i", (part) => {
+  const rng = new SeededRng(chosenSeed() + part);
   const [one, other] = [new LuaEngine(stepsMax), new LuaEngine(stepsMax)];
   let finished = 0;
   let succeededCalls = 0;

@@ -9,6 +9,10 @@ import { commandsOf, flagsOf, formatsOf } from "../etcdctl-every/walk.ts";
 import { etcdctlInstalled, type Outcome } from "../etcdctl.ts";
 
 const cases = { ...keyCases, ...operateCases };
+/** Several commands share one. */
+const distinctCases = Object.entries(cases).filter(
+  ([, run], at) => Object.values(cases).indexOf(run) === at,
+);
 /** Takes its minute, so it runs beside the other cases. */
 const beside = "check perf";
 /** Prints by how much a member has grown, which only a new cluster is sure to: it gets its own. */
@@ -53,29 +57,38 @@ describe.runIf(etcdctlInstalled).concurrent.each(scenes)("etcdctl against %s", (
   });
   afterAll(() => scene[Symbol.asyncDispose]());
 
-  test("runs every command, with every flag and format", async () => {
-    for (const run of new Set(Object.values(cases))) {
-      if (run === cases["auth enable"]) {
-        // A connection that it made while authentication is off would have no token afterwards.
-        await perf;
-      }
-      await run(scene);
+  const inTurn = { concurrent: false, timeout: 300_000 };
+
+  test.for(distinctCases)("runs %s", inTurn, async ([, run]) => {
+    if (run === cases["auth enable"]) {
+      // A connection that it made while authentication is off would have no token afterwards.
+      await perf;
     }
+    await run(scene);
+  });
+
+  test("has checked the performance meanwhile", inTurn, async () => {
     const { out, err } = await perf;
     // Whether it is fast enough is up to the machine; that it wrote, and that nothing failed, not.
     expect(out, err).toMatch(/(PASS: Throughput is|FAIL: Throughput too low:) [1-9]\d* writes\/s/);
     expect(out).not.toContain("ERROR");
     expect(await scene.ctl("get", "/perf/", "--prefix", "--limit=1")).toBe("");
+  });
+
+  test("checks the growth of a new cluster", inTurn, async () => {
     await using grown = await open();
     await checkDataScale(grown);
     grown.used.forEach((use) => scene.used.add(use));
+  });
+
+  test("has used every command, flag and format", inTurn, () => {
     // Where there are certificates the destination of a mirror has some, and only there.
     const elsewhere = scene.secured
       ? ["make-mirror --dest-insecure-transport"]
       : ["cacert", "cert", "key"].map((name) => `make-mirror --dest-${name}`);
     expect(uses.filter((use) => !scene.used.has(use))).toEqual(elsewhere);
     expect(formats.filter((format) => !scene.used.has(`-w ${format}`))).toEqual([]);
-  }, 300_000);
+  });
 });
 
 function compareText(a: string, b: string): number {

@@ -33,24 +33,20 @@ function send(socket: Socket, text: string): Promise<void> {
   });
 }
 
-/** Fewer bytes if the connection ends before. */
-async function read(socket: Socket, sizeBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let leftBytes = sizeBytes;
+/** Compares as it reads: copies of hundreds of megabytes would take longer than the member does. */
+async function expectAnswer(socket: Socket, expected: string): Promise<void> {
+  let readBytes = 0;
   for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
-    chunks.push(chunk as Buffer);
-    leftBytes -= (chunk as Buffer).length;
-    if (leftBytes <= 0) {
+    const text = (chunk as Buffer).toString("latin1");
+    expect(text === expected.slice(readBytes, readBytes + text.length), `at ${readBytes}`).toBe(
+      true,
+    );
+    readBytes += text.length;
+    if (readBytes >= expected.length) {
       break;
     }
   }
-  return Buffer.concat(chunks);
-}
-
-async function expectAnswer(socket: Socket, expected: string): Promise<void> {
-  const answer = await read(socket, expected.length);
-  expect(answer.length).toBe(expected.length);
-  expect(answer.equals(Buffer.from(expected, "latin1"))).toBe(true);
+  expect(readBytes).toBe(expected.length);
 }
 
 type Exchange = readonly [request: string, answer: string];

@@ -10,7 +10,7 @@ import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { must, silentLogger } from "../../../../src/base/index.ts";
 import type { StreamCall, StreamHandler, UnaryHandler } from "../../../../src/net/http2/index.ts";
 import { createHttpFrontEnd } from "../../../../src/server/http/routes.ts";
-import type { BufferedTotal } from "../../../../src/net/listener/index.ts";
+import { type BufferedTotal, ReceiveBudget } from "../../../../src/net/listener/index.ts";
 import { Event, KeyValue, RangeResponse, WatchResponse } from "../../../../src/wire/index.ts";
 import { makeWorld } from "../harness.ts";
 import { startServer, until } from "../../../net/http2/harness.ts";
@@ -158,6 +158,9 @@ describe.for(Object.entries(transports))("over %s", ([, open]) => {
   });
 
   test("large requests take turns, and small ones pass them", async () => {
+    // A request counts for a limited time, which a busy machine would use up.
+    const tick = vi.spyOn(ReceiveBudget.prototype, "tick").mockReturnValue();
+    onTestFinished(() => tick.mockRestore());
     const held: (() => void)[] = [];
     range.mockImplementation((message) =>
       message.length === 0 ? [] : new Promise((resolve) => held.push(() => resolve([]))),
@@ -168,7 +171,7 @@ describe.for(Object.entries(transports))("over %s", ([, open]) => {
     for (let i = 0; i < 100; i++) {
       expect(await text((await post().answer).body)).toBe("{}");
     }
-    expect(held.length).toBeLessThan(16);
+    expect(held.length).toBe(8);
     range.mockReturnValue([]);
     held.forEach((release) => release());
     expect(new Set(await Promise.all(answers))).toEqual(new Set([200]));

@@ -1,6 +1,6 @@
 // Clients that wait for elements, under random faults of simulated members.
 
-import { expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { SeededRng } from "../../../../src/base/index.ts";
 import { memberFaults } from "../../../node/member-faults.ts";
 import type { VirtualCluster } from "../../../node/virtual-cluster.ts";
@@ -95,17 +95,22 @@ async function playRound(cluster: VirtualCluster, simulation: BlockingSimulation
   await cluster.run(25_000);
 }
 
-it.each(Object.entries(kinds))(
-  "gives each element of %s to one client, and lets nobody wait beside one",
-  async (_, kind) => {
-    const seed = chosenSeed();
-    const rng = new SeededRng(seed);
+describe.for(Object.entries(kinds))("with %s", ([, kind]) => {
+  const seed = chosenSeed();
+  const rng = new SeededRng(seed);
+  const simulation = new BlockingSimulation(rng, kind);
+  let redis: RedisCluster;
+
+  beforeAll(async () => {
     const options = { seed, redis: true, snapshotCount: 5, catchUpEntries: pick(rng, [0, 100]) };
-    const redis = await RedisCluster.start(3, options);
-    const { cluster } = redis;
-    await redis.run(cluster.leader, ...kind.prepare);
-    const simulation = new BlockingSimulation(rng, kind);
-    for (let round = 0; round < 30; round++) {
+    redis = await RedisCluster.start(3, options);
+    await redis.run(redis.cluster.leader, ...kind.prepare);
+  });
+
+  it.for(Array.from({ length: 30 }, (_, round) => round))(
+    "gives each element to one client, and lets nobody wait beside one: round %i",
+    async () => {
+      const { cluster } = redis;
       await playRound(cluster, simulation, rng);
       const killed = [...simulation.waiters].filter(({ frontEnd }) => !frontEnd.process.alive);
       killed.forEach((waiter) => simulation.waiters.delete(waiter));
@@ -121,7 +126,10 @@ it.each(Object.entries(kinds))(
       expect(missing.length).toBeLessThanOrEqual(
         takenMax * (simulation.takeExcuses() + killed.length),
       );
-    }
+    },
+  );
+
+  it("has handed out elements in these rounds", () => {
     expect(simulation.taken.length).toBeGreaterThan(10);
-  },
-);
+  });
+});
