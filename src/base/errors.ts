@@ -88,6 +88,10 @@ export const errorTable = {
   invalidAuthManagement: row(s.invalidArgument, "invalid auth management"),
   authOldRevision: row(s.invalidArgument, "revision of auth store is old"),
   accessKeyNotFound: row(s.failedPrecondition, "access key not found"),
+  notInTrash: row(s.notFound, "the trash has no such entry"),
+  restoreInProgress: row(s.failedPrecondition, "an entry of the trash is being restored"),
+  restoreIntoReplica: row(s.failedPrecondition, "a database of this entry is a replica"),
+  trashFault: row(s.internal, "the trash could not be changed"),
   tooManyAccessKeys: row(s.failedPrecondition, "user has too many access keys"),
   noPasswordUser: {
     status: s.unknown,

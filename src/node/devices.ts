@@ -50,6 +50,8 @@ export interface NodeConfig {
   readonly dataQuotaBytes?: number | undefined;
   /** The same for tables. */
   readonly tableQuotaBytes?: number | undefined;
+  /** For how long the trash keeps what was deleted wholesale; not at all by default. */
+  readonly trashRetentionMs?: number | undefined;
   /** What happens to Redis' data near its quota, unless clients set it; nothing by default. */
   readonly evictionPolicy?: EvictionPolicy | undefined;
   readonly memoryBudgetBytes: number;

@@ -25,15 +25,24 @@ import type {
   DataStoreSettings,
   ErrorResult,
   OperationResult,
+  TrashResult,
   TxnResult,
 } from "../state/apply/command.ts";
 import type { Operation } from "../state/apply/operation.ts";
+import type { RevisionTimes } from "../state/apply/index.ts";
 import type { AuthReader } from "../state/auth/index.ts";
 import type { Member } from "../state/membership/index.ts";
 import type { KeyRange, StoreReader } from "../state/mvcc/contract.ts";
 import type { PinnedReader, ReadSteps } from "../state/records/contract.ts";
 import type { DataReader, ExpiryHorizon, EvictionPolicy } from "../state/keyspace/index.ts";
 import type { WatchNotice, WatchOptions, WatchStream } from "../state/watch/contract.ts";
+import type {
+  AuditEvent,
+  LogReadRequest,
+  LogReadResponse,
+  StateCopyResponse,
+  TrashItem,
+} from "../wire/index.ts";
 
 export type {
   Commit,
@@ -124,6 +133,7 @@ export interface StateReader {
   hasLease(id: LeaseId): boolean;
   members(): readonly Member[];
   alarms(): readonly Alarm[];
+  readonly times: Pick<RevisionTimes, "secondOf" | "revisionAt">;
 }
 
 export type CallerWatchNotice =
@@ -263,7 +273,7 @@ export interface Operations {
 
 /** The quota of the keys of Redis and Memcached clients. */
 export interface DataQuota {
-  /** Of the keys that exist now. */
+  /** Of the keys that exist now: an estimate while some are in the trash. */
   readonly sizeInUseBytes: number;
   readonly limits: DataLimitsReader;
   /** Whether that much more stays within the limits. */
@@ -374,7 +384,36 @@ export interface Maintenance {
   reclaimSpace(): void;
 }
 
+/** What flushes and DeleteTable have removed. Only root may change it. */
+export interface Trash {
+  /** The oldest first. */
+  list(): Promise<TrashItem[]>;
+  /** Resolves once it has begun. It is over when the list no longer has the entry. */
+  restore(caller: Caller, id: number): Promise<TrashResult>;
+  discard(caller: Caller, id: number): Promise<void>;
+}
+
+export interface StateCopy extends Pick<StateCopyResponse, "index" | "unixSeconds" | "sizeBytes"> {
+  /** They hold a view of the engine until the iteration ends or is returned from. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+}
+
+/** For continuous backups, which only root may take. */
+export interface BackupSource {
+  copyState(caller: Caller): Promise<StateCopy>;
+  readLog(caller: Caller, request: LogReadRequest): Promise<LogReadResponse>;
+}
+
+export interface Audit {
+  record(event: Omit<AuditEvent, "atMs">): void;
+  /** The latest ones of the members that answer, the oldest first. */
+  recent(): Promise<AuditEvent[]>;
+}
+
 export interface NodeHandle {
+  readonly trash: Trash;
+  readonly backupSource: BackupSource;
+  readonly audit: Audit;
   readonly features: FeatureLevels;
   readonly leases: Leases;
   readonly members: Members;

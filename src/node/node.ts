@@ -11,10 +11,12 @@ import {
 } from "../base/index.ts";
 import type { RaftStatus } from "../raft/index.ts";
 import { AccessChanges } from "./access/access-changes.ts";
+import { AuditTrail } from "./access/audit-trail.ts";
 import { CallerWatches } from "./access/caller-watches.ts";
 import { TokenUsers } from "./access/token-users.ts";
 import { DataChangeFeed } from "./apply/data-change-feed.ts";
 import type { OpenedState } from "./apply/replicated-state.ts";
+import { BackupSourceService } from "./backup/backup-source.ts";
 import { writeBack } from "./checkpoints/write-back.ts";
 import { makeSpaceMonitor, type SpaceMonitor } from "./compaction/space-monitor.ts";
 import type { NodeConfig, NodeDevices } from "./devices.ts";
@@ -37,6 +39,7 @@ import type {
   Standing,
   StateReader,
   TableQuota,
+  Trash,
 } from "./handle.ts";
 import { Hasher } from "./integrity/hasher.ts";
 import { IntegrityChecks } from "./integrity/integrity-checks.ts";
@@ -74,6 +77,9 @@ export class QuorateNode implements NodeHandle {
   readonly leases: LeaseService;
   readonly members: MembershipService;
   readonly maintenance: Maintenance;
+  readonly trash: Trash;
+  readonly backupSource: BackupSourceService;
+  readonly audit: AuditTrail;
   readonly #environment: Environment;
   readonly #lifecycle: Lifecycle;
   readonly #replica: Replica;
@@ -112,7 +118,10 @@ export class QuorateNode implements NodeHandle {
     this.operations = new OperationProposer(parts, this.#gate, this.peers);
     this.#migration = new DataMigration(parts);
     this.#expiry = new ExpiryService(parts, this.#gate, this.#migration.compaction);
-    const { maintainer, quota, tableQuota, usage } = this.#expiry;
+    const { maintainer, quota, tableQuota, usage, trash } = this.#expiry;
+    this.trash = trash;
+    this.backupSource = new BackupSourceService(parts, this.features);
+    this.audit = new AuditTrail(parts);
     this.dataQuota = quota;
     this.tableQuota = tableQuota;
     this.keyUsage = usage;
@@ -290,6 +299,7 @@ export class QuorateNode implements NodeHandle {
       [forwardedCall.protocolNotification]: (body, call) => this.peers.answer(call, body),
       [forwardedCall.protocolRequest]: (body, call) => this.peers.answer(call, body),
       [forwardedCall.appliedIndex]: () => this.#disk.answer(),
+      [forwardedCall.auditEvents]: () => this.audit.answer(),
     };
   }
 
@@ -325,6 +335,8 @@ export class QuorateNode implements NodeHandle {
     this.#integrity.tick(nowMs);
     this.#promotion.tick(nowMs);
     this.#exchange.tick(nowMs);
+    this.backupSource.tick(nowMs);
+    this.audit.tick(nowMs);
     snapshots.tick();
   }
 }

@@ -280,6 +280,10 @@ export class RaftNode implements RaftCore {
     return this.#core.log.firstWithin(bytesMax);
   }
 
+  entries(from: LogIndex, bytesMax: number, through: LogIndex): readonly Entry[] {
+    return this.#core.log.slice(from, bytesMax, through);
+  }
+
   reportSnapshot(to: MemberId, delivered: boolean): void {
     if (this.#role.kind === "leader") {
       this.#role.reportSnapshot(to, delivered);

@@ -193,6 +193,8 @@ export interface RaftCore {
   readonly logSizeBytes: number;
   /** The least index from which on the entries in memory take at most `bytesMax`. */
   firstWithin(bytesMax: number): LogIndex;
+  /** Of those in memory: up to `bytesMax` of data but at least one, none beyond `through`. */
+  entries(from: LogIndex, bytesMax: number, through: LogIndex): readonly Entry[];
   /**
    * Whether a snapshot at `index` that was stepped in is still to come in a `persist`. Once false
    * it stays so until another is stepped in: the state that came with it is of no use.

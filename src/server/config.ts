@@ -98,6 +98,8 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   readonly quotaBytes: number;
   /** History that is kept when old revisions go because the quota is near; 0 keeps all. */
   readonly quotaCompactionRetentionMs: number;
+  /** As --trash-retention. */
+  readonly trashRetentionMs: number;
   /** Space of what Redis and Memcached clients store; 0 for no limit, by the disk unless told. */
   readonly dataQuotaBytes: number | undefined;
   /** What happens to it near the quota, unless clients set it. */
@@ -174,6 +176,7 @@ export const operationSizeBytesDefault: number = 60 * 1024 * 1024 + 64 * 1024;
 export const extraStreamsDefault = 100_000;
 /** As long as the kube-apiserver keeps history by itself, milliseconds. */
 export const quotaCompactionRetentionMsDefault = 300_000;
+export const trashRetentionMsDefault = 3_600_000;
 
 /** Checks the relation of heartbeat and election timeout; the texts are etcd's. */
 export function checkTimes(heartbeatIntervalMs: number, electionTimeoutMs: number): void {

@@ -417,6 +417,7 @@ export class MemberServer {
       operationSizeBytesMax: config.operationSizeBytesMax,
       quotaBytes: config.quotaBytes,
       quotaCompactionRetentionMs: config.quotaCompactionRetentionMs,
+      trashRetentionMs: config.trashRetentionMs,
       dataQuotaBytes: config.dataQuotaBytes,
       tableQuotaBytes: config.tableQuotaBytes,
       evictionPolicy: config.evictionPolicy,

@@ -13,6 +13,7 @@ import {
   operationSizeBytesDefault,
   quotaBytesDefault,
   quotaCompactionRetentionMsDefault,
+  trashRetentionMsDefault,
   type ServerConfig,
 } from "./config.ts";
 import { featureGates } from "./feature-gates.ts";
@@ -84,6 +85,8 @@ export interface NodeOptions {
    * minutes by default, 0 never removes any.
    */
   readonly quotaCompactionRetentionMs?: number | undefined;
+  /** For how long a flush or DeleteTable can be undone; an hour unless given, 0 for not at all. */
+  readonly trashRetentionMs?: number | undefined;
   /**
    * Size of the DynamoDB tables beyond which writes that add to them are refused, bytes; by default
    * an eighth of the disk and at least 8 GiB, Infinity for no limit.
@@ -123,6 +126,7 @@ const known: ReadonlySet<string> = new Set<keyof NodeOptions>([
   "quotaBytes",
   "quotaCompactionRetentionMs",
   "tableQuotaBytes",
+  "trashRetentionMs",
   "memoryBudgetBytes",
   "heartbeatIntervalMs",
   "electionTimeoutMs",
@@ -162,6 +166,10 @@ export function configOf(options: NodeOptions): ServerConfig {
     electionTimeoutMs,
     quotaBytes: quotaOf("quotaBytes", options.quotaBytes ?? quotaBytesDefault),
     tableQuotaBytes: tableQuotaOf(options.tableQuotaBytes),
+    trashRetentionMs: whole(
+      "trashRetentionMs",
+      options.trashRetentionMs ?? trashRetentionMsDefault,
+    ),
     quotaCompactionRetentionMs: whole(
       "quotaCompactionRetentionMs",
       options.quotaCompactionRetentionMs ?? quotaCompactionRetentionMsDefault,

@@ -6,19 +6,22 @@ import { SeededRng } from "../base/index.ts";
 import { countingReads, EtcdSnapshot } from "../storage/etcd-snapshot/index.ts";
 import type { SnapshotStatus } from "../storage/etcd-snapshot/index.ts";
 import {
+  BackupReplay,
   checkData as checkDataWith,
+  contentsOfRestored,
   hashOffline as hashOfflineWith,
   restoreSnapshot,
 } from "../node/index.ts";
 import type {
   CheckedData,
   CheckOptions,
+  Contents,
   HashResult,
   OfflineHashOptions,
   Restored,
   RestoreOptions,
 } from "../node/index.ts";
-import { openFile } from "../storage/index.ts";
+import { openFile, type ReadableFile } from "../storage/index.ts";
 import { checkInitialCluster, parseInitialCluster } from "./initial-cluster.ts";
 import { defaultMemoryBudgetBytes } from "./default-sizes.ts";
 import { registeredOperations } from "./operations.ts";
@@ -59,13 +62,30 @@ export function checkData(
   return checkDataWith(path, { ...options, operations: registeredOperations });
 }
 
+export function contentsOfDirectory(path: string): Promise<Contents> {
+  return contentsOfRestored(path, registeredOperations);
+}
+
+/** In `directory`, which must be empty. */
+export function openReplay(
+  chunks: AsyncIterable<Uint8Array>,
+  directory: string,
+): Promise<BackupReplay> {
+  const memoryBudgetBytes = defaultMemoryBudgetBytes();
+  return BackupReplay.open(chunks, {
+    directory,
+    memoryBudgetBytes,
+    operations: registeredOperations,
+  });
+}
+
 export type RestoreFlags = Omit<RestoreOptions, "members" | "rng"> & {
   readonly initialCluster: string;
   readonly advertisePeerUrls: string;
 };
 
 /** Throws ConfigError for flags that do not fit together. */
-export function restoreFile(path: string, flags: RestoreFlags): Promise<Restored> {
+export function restoreFile(path: string | ReadableFile, flags: RestoreFlags): Promise<Restored> {
   const members = parseInitialCluster(flags.initialCluster);
   const advertised = parseUrls(flags.advertisePeerUrls).map((url) => url.text);
   checkInitialCluster(members, flags.name, advertised, true);

@@ -34,7 +34,7 @@
 //   batches.
 
 export { checksum } from "./checksum.ts";
-export { openFile } from "./byte-files.ts";
+export { createScratchFile, openFile } from "./byte-files.ts";
 export type { ReadableFile, ScratchFile } from "./byte-files.ts";
 export {
   createDataDirectory,

@@ -177,7 +177,7 @@ function* inParts(rows: Uint8Array): Generator<Uint8Array> {
 export async function fillFromSnapshot(
   engine: Engine,
   chunks: AsyncIterable<Uint8Array>,
-  expected: SnapshotHeader,
+  expected?: SnapshotHeader,
 ): Promise<void> {
   const filler = new SnapshotFiller(engine, expected);
   for await (const chunk of chunks) {
@@ -188,7 +188,7 @@ export async function fillFromSnapshot(
 
 class SnapshotFiller {
   readonly #engine: Engine;
-  readonly #expected: SnapshotHeader;
+  readonly #expected: SnapshotHeader | undefined;
   #crc = 0;
   #stage: "header" | "rows" | "ended" = "header";
   #rowCount = 0;
@@ -196,7 +196,7 @@ class SnapshotFiller {
   #batch: BatchOperation[] = [];
   #batchBytes = 0;
 
-  constructor(engine: Engine, expected: SnapshotHeader) {
+  constructor(engine: Engine, expected: SnapshotHeader | undefined) {
     this.#engine = engine;
     this.#expected = expected;
   }
@@ -248,6 +248,9 @@ class SnapshotFiller {
     const meta = decodeMeta(
       new DataView(body.buffer, body.byteOffset + headerFixedBytes, body.length - headerFixedBytes),
     );
+    if (this.#expected === undefined) {
+      return;
+    }
     if (view.getBigUint64(magic.length) !== this.#expected.clusterId) {
       throw new DecodeError("snapshot: it belongs to another cluster");
     }

@@ -2,7 +2,7 @@
 // request as they came, and read without decoding them. Which field holds the requests of which
 // kind of command stands in src/state/apply/commands.ts.
 
-import { DecodeError, emptyBytes } from "../base/index.ts";
+import { DecodeError, emptyBytes, varintLength, writeVarint } from "../base/index.ts";
 import { sharedReader } from "./reader.ts";
 import { sharedWriter as writer } from "./writer.ts";
 
@@ -17,6 +17,8 @@ export interface CommandEnvelope {
   readonly lastTerm?: number | undefined;
   /** Only of an operation; see quoratepb.Command. */
   readonly taken?: number | undefined;
+  /** As `commandSecondsOf` gives it. */
+  readonly unixSeconds?: number | undefined;
 }
 
 /** What tells a proposal apart from all others, and from itself when it was made again. */
@@ -34,6 +36,12 @@ export interface RawCommand extends CommandEnvelope {
 }
 
 const takenTag = 0x30;
+const timeTag = 0x38;
+
+/** From 1978 to 3058, as a varint has five bytes. */
+export function commandSecondsOf(unixMs: number): number {
+  return Math.min(Math.max(Math.floor(unixMs / 1_000), 2 ** 28), 2 ** 35 - 1);
+}
 
 /** `body` is the encoded request that belongs into `field`. */
 export function encodeRawCommand(
@@ -44,6 +52,10 @@ export function encodeRawCommand(
   writer.begin();
   writer.bytes(body);
   writer.tag(field * 8 + 2);
+  if (envelope.unixSeconds !== undefined) {
+    writer.uint64(envelope.unixSeconds);
+    writer.tag(timeTag);
+  }
   if (envelope.taken !== undefined) {
     writer.uint64(envelope.taken);
     writer.tag(takenTag);
@@ -71,42 +83,49 @@ export function encodeRawCommand(
   return writer.finish();
 }
 
-/** The field that holds the request, found without reading the rest; 0 when there is none. */
-export function commandFieldOf(data: Uint8Array): number {
+/**
+ * Moves the shared reader behind the tag `wanted` of the envelope, or else behind that of the
+ * request. Returns that tag; 0 when there is none.
+ */
+function seek(data: Uint8Array, wanted: number): number {
   const reader = sharedReader.begin(data);
   while (reader.offset < reader.limit) {
     const tag = reader.tag();
+    if (tag === wanted || tag > timeTag) {
+      return tag;
+    }
     if (tag === 0x09) {
       reader.offset += 8;
-    } else if (tag === 0x10 || tag === 0x20 || tag === 0x28 || tag === takenTag) {
-      reader.uint64();
     } else if (tag === 0x1a) {
       reader.bytes();
     } else {
-      return tag >>> 3;
+      reader.uint64();
     }
   }
   return 0;
 }
 
+/** The field that holds the request, found without reading the rest; 0 when there is none. */
+export function commandFieldOf(data: Uint8Array): number {
+  return seek(data, -1) >>> 3;
+}
+
 /** Changes it in the command, if it has one, before anybody else has seen the bytes. */
 export function setTaken(data: Uint8Array, taken: number): void {
-  const reader = sharedReader.begin(data);
-  while (reader.offset < reader.limit) {
-    const tag = reader.tag();
-    if (tag === 0x09) {
-      reader.offset += 8;
-    } else if (tag === 0x10 || tag === 0x20 || tag === 0x28) {
-      reader.uint64();
-    } else if (tag === 0x1a) {
-      reader.bytes();
-    } else {
-      if (tag === takenTag) {
-        data[reader.offset] = taken;
-      }
-      return;
-    }
+  if (seek(data, takenTag) === takenTag) {
+    data[sharedReader.offset] = taken;
   }
+}
+
+/** The same for its time. */
+export function setCommandSeconds(data: Uint8Array, unixSeconds: number): void {
+  if (varintLength(readCommandSeconds(data) ?? 0) === 5) {
+    writeVarint(data, sharedReader.offset - 5, unixSeconds);
+  }
+}
+
+export function readCommandSeconds(data: Uint8Array): number | undefined {
+  return seek(data, timeTag) === timeTag ? sharedReader.uint64() : undefined;
 }
 
 /** Undefined for a command that is valid in any term, which is proposed once only. */
@@ -149,6 +168,7 @@ export function decodeRawCommand(data: Uint8Array): RawCommand {
   let authRevision = 0;
   let lastTerm: number | undefined;
   let taken: number | undefined;
+  let unixSeconds: number | undefined;
   let field = 0;
   let body: Uint8Array = emptyBytes;
   while (reader.offset < reader.limit) {
@@ -172,6 +192,9 @@ export function decodeRawCommand(data: Uint8Array): RawCommand {
       case takenTag:
         taken = reader.uint64();
         break;
+      case timeTag:
+        unixSeconds = reader.uint64();
+        break;
       default:
         if ((tag & 7) !== 2 || tag < 8 || field !== 0) {
           throw new DecodeError(`command: unknown field ${tag >>> 3}`);
@@ -183,5 +206,5 @@ export function decodeRawCommand(data: Uint8Array): RawCommand {
   if (field === 0) {
     throw new DecodeError("command: no request");
   }
-  return { origin, sequence, user, authRevision, lastTerm, taken, field, body };
+  return { origin, sequence, user, authRevision, lastTerm, taken, unixSeconds, field, body };
 }

@@ -68,6 +68,7 @@ describe("defaults", () => {
       memcachedOnClientUrls: true,
       dynamoDbOnClientUrls: true,
       tableQuotaBytes: undefined,
+      trashRetentionMs: 3_600_000,
       bcryptCost: 10,
       authTokenTtlMs: 300_000,
       jwt: undefined,

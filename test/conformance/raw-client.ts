@@ -29,6 +29,7 @@ const kv = "/etcdserverpb.KV";
 const lease = "/etcdserverpb.Lease";
 const maintenance = "/etcdserverpb.Maintenance";
 const accessKeys = "/quoratepb.AccessKeys";
+const recovery = "/quoratepb.Recovery";
 const election = "/v3electionpb.Election";
 
 /** The unary calls that are served. */
@@ -93,6 +94,15 @@ export const unaryMethods = {
     wire.AccessKeyDeleteRequest,
     wire.AccessKeyDeleteResponse,
   ),
+  trashList: method(`${recovery}/TrashList`, wire.TrashListRequest, wire.TrashListResponse),
+  trashRestore: method(`${recovery}/TrashRestore`, wire.TrashEntryRequest, wire.TrashEntryResponse),
+  trashDelete: method(`${recovery}/TrashDelete`, wire.TrashEntryRequest, wire.TrashEntryResponse),
+  revisionTimes: method(
+    `${recovery}/RevisionTimes`,
+    wire.RevisionTimesRequest,
+    wire.RevisionTimesResponse,
+  ),
+  logRead: method(`${recovery}/LogRead`, wire.LogReadRequest, wire.LogReadResponse),
   lock: method("/v3lockpb.Lock/Lock", wire.LockRequest, wire.LockResponse),
   unlock: method("/v3lockpb.Lock/Unlock", wire.UnlockRequest, wire.UnlockResponse),
   campaign: method(`${election}/Campaign`, wire.CampaignRequest, wire.CampaignResponse),

@@ -107,6 +107,7 @@ describe.each(services)("%s", (service) => {
       v1,
       "grpc.reflection.v1alpha.ServerReflection",
       "quoratepb.AccessKeys",
+      "quoratepb.Recovery",
       "v3electionpb.Election",
       "v3lockpb.Lock",
     ]);

@@ -9,6 +9,7 @@ import { authCases } from "./rpcs/auth.ts";
 import { clusterMaintenanceCases } from "./rpcs/cluster-maintenance.ts";
 import { kvCases } from "./rpcs/kv.ts";
 import { recipeCases } from "./rpcs/recipes.ts";
+import { recoveryCases } from "./rpcs/recovery.ts";
 import type { RpcCases } from "./rpcs/scene.ts";
 import { watchLeaseCases } from "./rpcs/watch-lease.ts";
 import { freshPrefix, roles, useTargets } from "./targets.ts";
@@ -19,6 +20,7 @@ const cases: RpcCases = {
   ...clusterMaintenanceCases,
   ...authCases,
   ...accessKeyCases,
+  ...recoveryCases,
   ...recipeCases,
 };
 const target = useTargets(["--bcrypt-cost=4"]);

@@ -114,6 +114,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     folders: ["wire", "client/transport", "tls", "protocols/redis", "protocols/dynamodb", "server"],
     packages: [
       "node",
+      "age-encryption",
       "diff",
       "yargs",
       "@aws-sdk/client-s3",
@@ -173,6 +174,7 @@ export const directImports: readonly string[] = [
   "protocols/redis/rdb/saved-file.ts",
   "protocols/dynamodb/item-check.ts",
   "server/snapshot-files.ts",
+  "server/scratch-member.ts",
   "base/bytes.ts",
   "base/node-version.ts",
   "base/metrics-text.ts",

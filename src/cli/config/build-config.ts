@@ -217,6 +217,7 @@ function readLimits(read: SettingReader) {
     quotaCompactionRetentionMs: read.durationMs("quota-compaction-retention"),
     dataQuotaBytes: sizeUnlessEmpty("quota-data-bytes"),
     tableQuotaBytes: sizeUnlessEmpty("quota-table-bytes"),
+    trashRetentionMs: read.durationMs("trash-retention"),
     evictionPolicy: read.text("data-eviction-policy") as EvictionPolicy,
     memoryBudgetBytes,
     txnOpsMax: read.positive("max-txn-ops"),

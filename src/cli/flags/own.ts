@@ -108,6 +108,13 @@ export const ownFlags: readonly Flag[] = [
     "Space of DynamoDB tables with their indexes, streams and backups; beyond it writes that add to them fail. 0 for no limit. Default: an eighth of the disk, at least 8GiB.",
   ),
   row(
+    "trash-retention",
+    "duration",
+    "1h",
+    "works",
+    "For how long quoratectl trash can undo FLUSHALL, FLUSHDB, flush_all and DeleteTable. 0 keeps nothing. The leader's value counts.",
+  ),
+  row(
     "data-eviction-policy",
     "choice",
     "noeviction",

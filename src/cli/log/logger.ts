@@ -100,8 +100,12 @@ export function consoleLine(line: string, colours: boolean): string {
 }
 
 function fieldText(value: unknown): string {
-  if (typeof value === "string" && /^[^\s"=]+$/.test(value)) {
+  if (typeof value === "string" && /^[^\s"=\p{Cc}]+$/u.test(value)) {
     return value;
   }
-  return JSON.stringify(value);
+  // JSON leaves the controls above ASCII as they are, which terminals obey too.
+  return JSON.stringify(value).replaceAll(
+    /\p{Cc}/gu,
+    (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }

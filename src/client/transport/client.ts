@@ -46,7 +46,7 @@ import { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 import { messagesOf } from "./messages.ts";
 import { methods, rangeStreamPath, snapshotPath } from "./methods.ts";
 import { optionCheck } from "./options.ts";
-import { RecipeCalls } from "./recipe-calls.ts";
+import { RecoveryCalls } from "./recovery-calls.ts";
 import { Renewals } from "./renewals.ts";
 import type { TlsOptions } from "./tls.ts";
 import type { UserOptions } from "./tokens.ts";
@@ -106,7 +106,7 @@ const checkOptions = optionCheck<ClientOptions>("connect", {
 });
 
 /** Calls reject with ClientError. Fields of a request that are not given are zero. */
-export class Client extends RecipeCalls implements AsyncDisposable {
+export class Client extends RecoveryCalls implements AsyncDisposable {
   readonly #renewals: Renewals;
 
   /** Throws RangeError for what is no endpoint, TypeError for certificates that are not any. */

@@ -172,6 +172,31 @@ export const methods = {
     wire.AccessKeyDeleteResponse,
     false,
   ),
+  trashList: method(
+    "/quoratepb.Recovery/TrashList",
+    wire.TrashListRequest,
+    wire.TrashListResponse,
+    true,
+  ),
+  trashRestore: method(
+    "/quoratepb.Recovery/TrashRestore",
+    wire.TrashEntryRequest,
+    wire.TrashEntryResponse,
+    false,
+  ),
+  trashDelete: method(
+    "/quoratepb.Recovery/TrashDelete",
+    wire.TrashEntryRequest,
+    wire.TrashEntryResponse,
+    false,
+  ),
+  revisionTimes: method(
+    "/quoratepb.Recovery/RevisionTimes",
+    wire.RevisionTimesRequest,
+    wire.RevisionTimesResponse,
+    true,
+  ),
+  logRead: method("/quoratepb.Recovery/LogRead", wire.LogReadRequest, wire.LogReadResponse, true),
   campaign: method(
     "/v3electionpb.Election/Campaign",
     wire.CampaignRequest,
@@ -194,6 +219,7 @@ export const methods = {
 
 export const rangeStreamPath = "/etcdserverpb.KV/RangeStream";
 export const snapshotPath = "/etcdserverpb.Maintenance/Snapshot";
+export const stateCopyPath = "/quoratepb.Recovery/StateCopy";
 export const observePath = "/v3electionpb.Election/Observe";
 export const watchPath = "/etcdserverpb.Watch/Watch";
 export const keepAlivePath = "/etcdserverpb.Lease/LeaseKeepAlive";

@@ -33,6 +33,8 @@ export const unreadRepliesText = "grpc: too many bytes of replies wait for the c
 export interface CallContext {
   /** "/package.Service/Method". */
   readonly path: string;
+  /** It came through the JSON gateway. */
+  readonly isJson?: boolean | undefined;
   /**
    * First value of a request header (lower-case name), or undefined. A "-bin" value comes decoded
    * from base64, one character a byte (latin1).

@@ -11,6 +11,8 @@ import {
   featureLevelKey,
   revisionBumpKey,
   RevisionBumps,
+  RevisionTimes,
+  revisionTimesRange,
 } from "../../state/apply/index.ts";
 import type { Operation, BegunEntry, ReplicatedParts } from "../../state/apply/index.ts";
 import { authKey, AuthStore, roleRange, userRange } from "../../state/auth/index.ts";
@@ -95,7 +97,11 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
   const dataBytes = budgetBeside(store.memoryBytes, storeOptions.memoryBudgetBytes);
   const data = await openData(engine, features, storeOptions, dataBytes);
   const bumps = new RevisionBumps(bumpRecord);
-  const parts = { store, data, lessor, membership, alarms, auth, features, bumps };
+  const times = new RevisionTimes();
+  for await (const rows of engine.scan(revisionTimesRange)) {
+    times.load(rows);
+  }
+  const parts = { store, data, lessor, membership, alarms, auth, features, bumps, times };
   const hub = new WatchHub(store, {
     rng: options.rng,
     progressIntervalMs: options.progressNotifyIntervalMs,
@@ -168,6 +174,7 @@ export function takeCheckpoint(
     ...state.auth.collectDirty(),
     ...state.features.collectDirty(),
     ...state.bumps.collectDirty(),
+    ...state.times.collectDirty(),
     appliedRecord(index, term, state.applier.begun?.part),
   ];
   return { operations, meta: { index, term, conf: state.membership.confState } };

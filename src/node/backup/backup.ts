@@ -27,7 +27,7 @@ const sliceMs = 4;
 
 type Pause = () => Promise<void>;
 
-export interface BackupSource {
+export interface BackupInput {
   /** The engine with everything applied so far, and where that stands. */
   view(): Promise<{ readonly meta: SnapshotMeta; readonly view: EngineView }>;
   readonly createFile: CreateScratchFile;
@@ -38,7 +38,7 @@ export interface BackupSource {
 
 /** Makes the file, without its hash; whoever gets it must close it. Ends when `signal` says so. */
 export async function makeBackup(
-  source: BackupSource,
+  source: BackupInput,
   storageVersion: string,
   signal: AbortSignal,
 ): Promise<ScratchFile> {
@@ -58,7 +58,7 @@ export async function makeBackup(
   return file;
 }
 
-function createFile(source: BackupSource): Promise<ScratchFile> {
+function createFile(source: BackupInput): Promise<ScratchFile> {
   return source.createFile() ?? Promise.reject(new QuorateError("notCapable"));
 }
 
@@ -82,7 +82,7 @@ async function contentsOf(
   view: Overlay,
   meta: SnapshotMeta,
   storageVersion: string,
-  source: BackupSource,
+  source: BackupInput,
   signal: AbortSignal,
 ): Promise<SnapshotContents> {
   const { clock } = source;

@@ -73,6 +73,7 @@ export interface DataMaintainerNode extends TimeExchangeNode {
   append(kind: "dataMaintenance", encoded: Uint8Array): boolean;
   /** When the log is to compact the history store of release 0.2; Infinity for never. */
   compactInMs(): number;
+  discardOldestTrash(): void;
   /** To be told of an unexpected error. */
   fault(error: unknown): void;
 }
@@ -215,7 +216,7 @@ export class DataMaintainer {
     if (!isComplete) {
       this.#backOff();
     }
-    const isMoreLikely = expired.length > 0 || swept > 0 || chosen > 0 || tableSteps > 0;
+    const isMoreLikely = expired.length + swept + chosen + tableSteps > 0 || result.isRemovalDue;
     this.#checkAfter(isMoreLikely ? 0 : checkDelayMs);
   }
 
@@ -339,10 +340,14 @@ export class DataMaintainer {
     }
   }
 
-  #act({ expiryMs, jobMs, hasLeftovers: isSweepDue, evicted, evictedRevision }: Due): void {
+  #act(due: Due): void {
+    const { expiryMs, jobMs, hasLeftovers: isSweepDue, evicted, evictedRevision } = due;
     const term = this.#node.leadingTerm();
     if (term === undefined || this.#isStopped) {
       return;
+    }
+    if (due.isTrashInTheWay) {
+      this.#node.discardOldestTrash();
     }
     if (evicted !== undefined) {
       this.#eviction.found(evicted.length);

@@ -7,6 +7,7 @@ import type { DataResult } from "../handle.ts";
 import type { HistoryCompaction } from "../migration/history-compaction.ts";
 import type { Parts } from "../parts.ts";
 import type { ProposalGate } from "../proposals/proposal-gate.ts";
+import { TrashService } from "../trash/trash-service.ts";
 import { DataLimits } from "./data-limits.ts";
 import { DataMaintainer, type DataMaintainerNode } from "./data-maintainer.ts";
 import { DataSizes } from "./data-sizes.ts";
@@ -34,6 +35,7 @@ export class ExpiryService {
   readonly quota: QuotaEnforcer;
   readonly tableQuota: TableQuotaEnforcer;
   readonly usage: KeyUsageTracker;
+  readonly trash: TrashService;
   readonly #machine: ExpiryParts["machine"];
   readonly #limits: DataLimits;
   readonly #debt: RemovalDebt;
@@ -58,11 +60,12 @@ export class ExpiryService {
       clock,
     );
     this.usage = new KeyUsageTracker(parts);
-    this.quota = new QuotaEnforcer(parts, limits, sizes, this.#debt, gate);
-    this.tableQuota = new TableQuotaEnforcer(parts, sizes, gate);
+    this.trash = new TrashService(parts, gate);
+    this.quota = new QuotaEnforcer(parts, limits, sizes, this.#debt, gate, this.trash);
+    this.tableQuota = new TableQuotaEnforcer(parts, sizes, gate, this.trash);
     const eviction = new Eviction(limits, this.usage.reads, parts, () => this.quota.cannotEvict());
     this.maintainer = new DataMaintainer(
-      maintainedNode(parts, compaction),
+      maintainedNode(parts, compaction, this.trash),
       eviction,
       this.#debt,
       clock,
@@ -74,6 +77,8 @@ export class ExpiryService {
   tick(nowMs: number): void {
     this.maintainer.tick(nowMs);
     this.usage.tick(nowMs);
+    this.quota.followDeletions();
+    this.trash.tick(this.maintainer.readMs);
   }
 
   /** Takes each result in log order. */
@@ -110,7 +115,11 @@ export class ExpiryService {
   }
 }
 
-function maintainedNode(parts: ExpiryParts, compaction: HistoryCompaction): DataMaintainerNode {
+function maintainedNode(
+  parts: ExpiryParts,
+  compaction: HistoryCompaction,
+  trash: TrashService,
+): DataMaintainerNode {
   const { config, clock, network, logger, metrics, driver, machine, proposer, readIndex } = parts;
   return {
     self: config.memberId,
@@ -134,6 +143,7 @@ function maintainedNode(parts: ExpiryParts, compaction: HistoryCompaction): Data
       const { data } = machine.state;
       return compaction.dueInMs(data.isCopying ? undefined : data.history);
     },
+    discardOldestTrash: () => void trash.giveWay("keys").catch((error) => trash.report(error)),
     fault: (error) => metrics.fault("DataMaintenance", error, clock.monotonicMs()),
   };
 }

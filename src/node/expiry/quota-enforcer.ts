@@ -12,6 +12,8 @@ import { MissingRecords } from "../../state/paging/index.ts";
 import type { DataQuota, DataResult } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import type { ProposalGate } from "../proposals/proposal-gate.ts";
+import { DeletedBytes } from "../trash/deleted-bytes.ts";
+import type { TrashService } from "../trash/trash-service.ts";
 import type { DataLimits } from "./data-limits.ts";
 import type { DataSizes } from "./data-sizes.ts";
 import { reserveBytesOf } from "./eviction.ts";
@@ -25,6 +27,8 @@ export class QuotaEnforcer implements DataQuota {
   readonly #sizes: DataSizes;
   readonly #debt: Pick<RemovalDebt, "isRemovalDue">;
   readonly #gate: ProposalGate;
+  readonly #trash: Pick<TrashService, "has" | "giveWay">;
+  readonly #deleted = new DeletedBytes();
   readonly #fallingLimit = new FallingLimit();
   /** Writes that wait for keys to be evicted. */
   readonly #awaitingEviction: SpaceQueue;
@@ -37,7 +41,9 @@ export class QuotaEnforcer implements DataQuota {
     sizes: DataSizes,
     debt: Pick<RemovalDebt, "isRemovalDue">,
     gate: ProposalGate,
+    trash: Pick<TrashService, "has" | "giveWay">,
   ) {
+    this.#trash = trash;
     this.limits = limits;
     this.#machine = machine;
     this.#sizes = sizes;
@@ -48,12 +54,20 @@ export class QuotaEnforcer implements DataQuota {
   }
 
   get sizeInUseBytes(): number {
-    return this.#sizes.keyspaceBytes;
+    this.followDeletions();
+    return Math.max(0, Math.round(this.#sizes.keyspaceBytes - this.#deleted.bytes));
+  }
+
+  /** To be called several times a second. */
+  followDeletions(): void {
+    const followed = this.#machine.read(({ data }) => this.#deleted.follow(data));
+    // A failure to read stops the member by itself.
+    Promise.resolve(followed).catch(() => undefined);
   }
 
   hasSpaceFor(sizeBytes: number): boolean {
     const { bytesMax } = this.limits;
-    const afterBytes = this.sizeInUseBytes + sizeBytes;
+    const afterBytes = this.#sizes.keyspaceBytes + sizeBytes;
     return (
       bytesMax === 0 ||
       afterBytes < bytesMax ||
@@ -62,14 +76,21 @@ export class QuotaEnforcer implements DataQuota {
   }
 
   get isFreeingSpace(): boolean {
-    return this.#isEvicting || this.#isRemoving;
+    return this.#isEvicting || this.#isRemoving || this.#trash.has("keys");
   }
 
   waitForSpace(sizesBytes: readonly number[]): Promise<void> | undefined {
     const { bytesMax } = this.limits;
+    const fitting = sizesBytes.filter((sizeBytes) => sizeBytes < bytesMax);
+    if (fitting.length > 0 && !this.#hasLeftovers && this.#trash.has("keys")) {
+      const isOver = (): boolean => fitting.every(this.#fits);
+      return this.#trash
+        .giveWay("keys")
+        .then(() => (isOver() ? undefined : this.waitForSpace(fitting)));
+    }
     const wait = (queue: SpaceQueue, freeBytes: number): Promise<void> | undefined => {
-      const fitting = sizesBytes.filter((sizeBytes) => sizeBytes < freeBytes);
-      return fitting.length > 0 ? queue.wait(greatestOf(fitting)) : undefined;
+      const helped = fitting.filter((sizeBytes) => sizeBytes < freeBytes);
+      return helped.length > 0 ? queue.wait(greatestOf(helped)) : undefined;
     };
     // Eviction frees the reserve as soon as nobody writes, and no more.
     return (
@@ -92,7 +113,7 @@ export class QuotaEnforcer implements DataQuota {
     const isMaintenance = result.kind === "dataMaintenance";
     // The elements of an evicted collection are swept.
     const hasEvicted = isMaintenance && result.evicted.length + result.swept > 0;
-    this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
+    this.#fallingLimit.follow(this.#sizes.keyspaceBytes, this.limits.bytesMax, hasEvicted);
     this.#awaitingEviction.changed(hasEvicted, this.#fits);
     // Nobody knows how much removal will free, so that alone is no reason to wait longer.
     this.#awaitingRemoval.changed(false, this.#fits);
@@ -113,11 +134,12 @@ export class QuotaEnforcer implements DataQuota {
   }
 
   get #isRemoving(): boolean {
-    if (this.#awaitingRemoval.failsFast) {
-      return false;
-    }
+    return !this.#awaitingRemoval.failsFast && (this.#debt.isRemovalDue || this.#hasLeftovers);
+  }
+
+  get #hasLeftovers(): boolean {
     try {
-      return this.#debt.isRemovalDue || hasLeftovers(this.#machine.state.data);
+      return hasLeftovers(this.#machine.state.data);
     } catch (error) {
       // What was deleted since the last maintenance would be in memory.
       if (error instanceof MissingRecords) {

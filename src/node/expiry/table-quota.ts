@@ -1,5 +1,5 @@
-// Decides whether a write fits into the quota of the tables. Nothing is ever evicted for it, but it
-// waits while the records of a deleted table or index are being removed.
+// Decides whether a write fits into the quota of the tables. Nothing is ever evicted for it, but the
+// trash gives way, and it waits while the records of a deleted table or index are being removed.
 
 import { greatestOf } from "../../base/index.ts";
 import { MissingRecords } from "../../state/paging/index.ts";
@@ -7,6 +7,7 @@ import { countJobs } from "../../state/tables/index.ts";
 import type { DataResult, TableQuota } from "../handle.ts";
 import type { Parts } from "../parts.ts";
 import type { ProposalGate } from "../proposals/proposal-gate.ts";
+import type { TrashService } from "../trash/trash-service.ts";
 import type { DataSizes } from "./data-sizes.ts";
 import { SpaceQueue } from "./space-queue.ts";
 
@@ -15,12 +16,15 @@ export class TableQuotaEnforcer implements TableQuota {
   readonly #machine: Parts<"machine">["machine"];
   readonly #sizes: DataSizes;
   readonly #waiting: SpaceQueue;
+  readonly #trash: Pick<TrashService, "has" | "giveWay">;
 
   constructor(
     { config, clock, machine }: Parts<"config" | "clock" | "machine">,
     sizes: DataSizes,
     gate: Pick<ProposalGate, "probeLog">,
+    trash: Pick<TrashService, "has" | "giveWay">,
   ) {
+    this.#trash = trash;
     this.bytesMax = config.tableQuotaBytes ?? 0;
     this.#machine = machine;
     this.#sizes = sizes;
@@ -37,6 +41,12 @@ export class TableQuotaEnforcer implements TableQuota {
 
   waitForSpace(sizesBytes: readonly number[]): Promise<void> | undefined {
     const fitting = sizesBytes.filter((sizeBytes) => sizeBytes < this.bytesMax);
+    if (fitting.length > 0 && !this.#isDropping && this.#trash.has("tables")) {
+      const isOver = (): boolean => fitting.every(this.hasSpaceFor);
+      return this.#trash
+        .giveWay("tables")
+        .then(() => (isOver() ? undefined : this.waitForSpace(fitting)));
+    }
     return fitting.length > 0 && !this.#waiting.failsFast && this.#isDropping
       ? this.#waiting.wait(greatestOf(fitting))
       : undefined;

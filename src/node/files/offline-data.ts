@@ -12,6 +12,7 @@ import { hashState, replayLog } from "./offline-state.ts";
 import { openState } from "../apply/replicated-state.ts";
 import type { OpenedState } from "../apply/replicated-state.ts";
 import { restoreSnapshot } from "./restore-snapshot.ts";
+import { type Contents, contentsOf } from "./state-contents.ts";
 import type { Engine } from "../../storage/engine/engine.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
@@ -87,7 +88,23 @@ async function hashSnapshot(path: string, options: OfflineHashOptions): Promise<
   }
 }
 
-function open(engine: Engine, { operations }: OfflineHashOptions): Promise<OpenedState> {
+/** Of a directory that was restored, and has no log yet. */
+export async function contentsOfRestored(
+  path: string,
+  operations: readonly Operation[],
+): Promise<Contents> {
+  const disk = await openDataDirectory(path);
+  try {
+    return await contentsOf(await open(disk.engine, { operations }));
+  } finally {
+    await disk.close();
+  }
+}
+
+function open(
+  engine: Engine,
+  { operations }: Pick<OfflineHashOptions, "operations">,
+): Promise<OpenedState> {
   return openState(engine, {
     memoryBudgetBytes,
     progressNotifyIntervalMs: 0,

@@ -3,7 +3,12 @@
 import type { EtcdSnapshot } from "../../storage/etcd-snapshot/index.ts";
 import { RecordStore } from "../../state/records/index.ts";
 import type { Engine, Row } from "../../storage/engine/engine.ts";
-import { KeySpace, transientDatabase } from "../../state/keyspace/index.ts";
+import {
+  type DataReader,
+  type DataWriter,
+  KeySpace,
+  transientDatabase,
+} from "../../state/keyspace/index.ts";
 import { loading } from "../loading/loading.ts";
 import type { OriginHash } from "./origin-hash.ts";
 
@@ -37,13 +42,13 @@ export async function restoreData(
   if (isEmpty) {
     return;
   }
-  // No command or import is in progress in a cluster that has not started.
-  await loading(engine, store, () =>
-    store.transact((transaction) => {
-      const keySpace = new KeySpace(transaction, transaction);
-      keySpace.clear(transientDatabase);
-      keySpace.setReplica(undefined);
-    }),
-  );
+  await loading(engine, store, () => store.transact(endWorkInProgress));
   await write();
+}
+
+/** No command or import is in progress in a cluster that has not started. */
+export function endWorkInProgress(transaction: DataReader & DataWriter): void {
+  const keySpace = new KeySpace(transaction, transaction);
+  keySpace.clear([transientDatabase]);
+  keySpace.setReplica(undefined);
 }

@@ -26,7 +26,7 @@ import type { SnapshotEvent, SnapshotLease } from "../../storage/etcd-snapshot/i
 import { leaseRange } from "../../state/lease/index.ts";
 import { HistoryImport, storeConfigDefault } from "../../state/mvcc/index.ts";
 import { createDataDirectory, openFile } from "../../storage/index.ts";
-import type { NewDataDirectory } from "../../storage/index.ts";
+import type { NewDataDirectory, ReadableFile } from "../../storage/index.ts";
 import type { BatchOperation, Engine } from "../../storage/engine/engine.ts";
 import { AuthRecord, LeaseRecord, Role, User, UserExtension } from "../../wire/index.ts";
 import { foundingState } from "./open-member.ts";
@@ -55,6 +55,8 @@ export interface RestoreOptions {
   readonly bumpRevision: number | "atStart";
   /** Compacts at the newest revision, so that every watcher finds out. */
   readonly markCompacted: boolean;
+  /** For a member that only whoever restores it can reach. */
+  readonly dropsUsers?: boolean | undefined;
   readonly rng: Rng;
   readonly memoryBudgetBytes?: number | undefined;
   /** Directory for the log, apart from the rest; the data directory points to it. */
@@ -70,11 +72,15 @@ export interface Restored {
 }
 
 /**
- * Makes the data directory. Throws DecodeError when the file is not a whole snapshot, StorageError
+ * Makes the data directory from a path, or from a file, which it closes.
+ * Throws DecodeError when the file is not a whole snapshot, StorageError
  * when the directory cannot be made; then nothing is left of it.
  */
-export async function restoreSnapshot(path: string, options: RestoreOptions): Promise<Restored> {
-  const file = await openFile(path);
+export async function restoreSnapshot(
+  given: string | ReadableFile,
+  options: RestoreOptions,
+): Promise<Restored> {
+  const file = typeof given === "string" ? await openFile(given) : given;
   try {
     // Once for its hash, once for its pages.
     const total = file.sizeBytes * (options.skipHashCheck ? 1 : 2);
@@ -110,7 +116,9 @@ async function fill(
   options: RestoreOptions,
 ): Promise<Restored> {
   const leases = await restoreLeases(engine, snapshot, hash);
-  await restoreAuth(engine, snapshot, hash);
+  if (options.dropsUsers !== true) {
+    await restoreAuth(engine, snapshot, hash);
+  }
   await restoreData(engine, snapshot, hash);
   // Also where revisions are kept: a backup does not have those that cas tokens are made of.
   const bumps = new RevisionBumps();

@@ -19,6 +19,7 @@ export class WorkMetrics {
   readonly hashSeconds: Histogram;
   readonly hashRevisionSeconds: Histogram;
   readonly backupSeconds: Histogram;
+  readonly backupRestorable: Gauge;
   readonly compactionWaitSeconds: Counter;
   readonly removalWaitSeconds: Counter;
   readonly #reclaimSeconds: Histogram;
@@ -46,6 +47,10 @@ export class WorkMetrics {
       "etcd_disk_backend_snapshot_duration_seconds",
       "The latency distribution of making snapshots.",
       exponentialBuckets(0.01, 2, 17),
+    );
+    this.backupRestorable = registry.gauge(
+      "quorate_backup_restorable_timestamp_seconds",
+      "The latest time that a continuous backup which reads from this member can restore; else 0.",
     );
     this.#reclaimSeconds = histogram(
       "etcd_disk_backend_defrag_duration_seconds",

@@ -18,6 +18,7 @@ export const forwardedCall = {
   protocolRequest: 8,
   appliedIndex: 9,
   time: 10,
+  auditEvents: 11,
 } as const;
 
 export interface ApplyProgress {

@@ -12,6 +12,7 @@ const requiredLevels: ReadonlyMap<CommandKind, number> = new Map<CommandKind, nu
   ["dataSettings", release02Level],
   ["aclChange", release02Level],
   ["aclDeletion", release02Level],
+  ["trashChange", release03Level],
   ["signOut", release03Level],
   ["accessKeyCreate", release03Level],
   ["accessKeyDelete", release03Level],

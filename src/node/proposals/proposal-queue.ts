@@ -45,6 +45,8 @@ export const replicatedBytesMax: number = 63 * 1024 * 1024;
 export interface ProposerCore {
   propose: RaftDriver["propose"];
   status(): Pick<RaftStatus, "term" | "role" | "conf">;
+  /** For the envelope of a command. */
+  unixSeconds(): number | undefined;
   /** Too many entries are committed and not applied. */
   isBehind(): boolean;
   /** For how long the oldest committed entry has waited to be applied. */
@@ -156,7 +158,10 @@ export class ProposalQueue {
     onPart: OnPart | undefined,
   ): Promise<CommandResult> {
     const waitsInOverload =
-      kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
+      kind === "operation" ||
+      kind === "dataSettings" ||
+      kind === "trashChange" ||
+      kind === "featureLevel";
     // One is in progress at a time. Refused, it would keep locks held until the overload ends.
     const isExempt = kind === "leaseExpiry";
     if (!waitsInOverload && !isExempt && this.#core.isBehind()) {
@@ -165,7 +170,8 @@ export class ProposalQueue {
     const { origin } = this.#proposals;
     const sequence = this.#proposals.nextSequence();
     const lastTerm = this.#core.status().term;
-    const envelope = { origin, sequence, user, authRevision, lastTerm };
+    const unixSeconds = this.#core.unixSeconds();
+    const envelope = { origin, sequence, user, authRevision, lastTerm, unixSeconds };
     const command = encodeCommand(kind, encoded, envelope);
     const answer = this.#proposals.wait(sequence, deadlineMs, command, lastTerm, onPart);
     const waiter = must(this.#proposals.waiterOf(sequence), "it waits for its answer");

@@ -7,10 +7,11 @@ import {
   type Caller,
   noMember,
   QuorateError,
+  release03Level,
   system,
   type Term,
 } from "../../base/index.ts";
-import { RevisionBump } from "../../wire/index.ts";
+import { commandSecondsOf, RevisionBump, setCommandSeconds } from "../../wire/index.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Environment } from "../environment.ts";
 import type { RaftDriver } from "../loop/raft-driver.ts";
@@ -51,6 +52,7 @@ export class Proposer {
         return driver.propose(data);
       },
       status: () => driver.status,
+      unixSeconds: () => this.#unixSeconds,
       isBehind: () => driver.status.commit - machine.applied > applyBacklogEntriesMax,
       backlogMs: () => machine.backlogMs,
       linearize: () => readIndex.linearize(),
@@ -85,7 +87,12 @@ export class Proposer {
   /** Appends a command of the leader itself, whose result nobody waits for. False if refused. */
   append(kind: CommandKind, encoded: Uint8Array): boolean {
     const { driver, proposals } = this.#parts;
-    const envelope = { origin: proposals.origin, sequence: 0, ...system };
+    const envelope = {
+      origin: proposals.origin,
+      sequence: 0,
+      unixSeconds: this.#unixSeconds,
+      ...system,
+    };
     return driver.propose(encodeCommand(kind, encoded, envelope)).kind !== "refused";
   }
 
@@ -93,6 +100,15 @@ export class Proposer {
   beforeCommands(commands: readonly Uint8Array[]): void {
     this.proposeBump();
     this.#beforeCommands(commands);
+    const unixSeconds = commandSecondsOf(this.#parts.clock.wallMs());
+    commands.forEach((command) => setCommandSeconds(command, unixSeconds));
+  }
+
+  /** Members of release 0.2 would stop at a command that has a time. */
+  get #unixSeconds(): number | undefined {
+    const { clock, machine } = this.#parts;
+    const isKnown = machine.state.features.value >= release03Level;
+    return isKnown ? commandSecondsOf(clock.wallMs()) : undefined;
   }
 
   /**

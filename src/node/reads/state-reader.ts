@@ -87,6 +87,10 @@ class CallerState implements StateReader {
     return this.#state.auth;
   }
 
+  get times(): StateReader["times"] {
+    return this.#state.times;
+  }
+
   get leaseCount(): number {
     return this.#state.lessor.size;
   }

@@ -33,6 +33,7 @@ import {
   usableTable,
 } from "../../state/tables/index.ts";
 import { itemWrites, type WriteOutcome } from "./commands/item-writes.ts";
+import type { MirrorMark } from "./commands/mirrored.ts";
 import { DynamoDbError } from "./errors.ts";
 
 /** `nowMs` is by the clock of the data store. It may run several times, and must keep no state. */
@@ -99,9 +100,12 @@ export class DynamoDbExecutor {
   readonly #renewed: ReauthorizedWrites;
   readonly #writes: WriteBatcher<BatchedWrite, WriteOutcome>;
   readonly #refusedTableIds = new Set<number>();
+  readonly #clock: Pick<Clock, "soon">;
+  #mark: MirrorMark | undefined;
 
   /** Without `large` no read waits for memory. */
   constructor(handle: NodeHandle, clock: Pick<Clock, "soon">, large?: LargeReplies) {
+    this.#clock = clock;
     this.#handle = handle;
     this.#large = large;
     this.#admission = new OperationAdmission(handle, handle.tableQuota, admissionRules(handle));
@@ -112,7 +116,7 @@ export class DynamoDbExecutor {
           this.#execute(
             caller,
             itemWrites,
-            batch.map(({ write }) => write),
+            batch.map(({ write }) => this.#marked(write)),
           ),
         bytesOf: ({ sizeBytes }) => sizeBytes,
         // Each write is added by itself, so none is spread over entries.
@@ -124,6 +128,17 @@ export class DynamoDbExecutor {
       },
       Number.POSITIVE_INFINITY,
     );
+  }
+
+  /** Another one, for the requests of make-mirror. */
+  forMirror(): DynamoDbExecutor {
+    const other = new DynamoDbExecutor(this.#handle, this.#clock, this.#large);
+    other.#mark = { isOfMirror: true };
+    return other;
+  }
+
+  #marked<Request>(request: Request): Request {
+    return this.#mark === undefined ? request : { ...request, ...this.#mark };
   }
 
   /**
@@ -212,7 +227,9 @@ export class DynamoDbExecutor {
     addedBytes?: number,
   ): Promise<Value> {
     const proposal = { caller, operation: operation as Operation, request, addedBytes };
-    return this.#whenAdmitted(proposal, () => this.#execute(caller, operation, request));
+    return this.#whenAdmitted(proposal, () =>
+      this.#execute(caller, operation, this.#marked(request)),
+    );
   }
 
   /** Whether this member has lately refused a request because that table was not ready. */

@@ -10,7 +10,7 @@
 // - range/: ranges that are too large to read at once.
 // - watch/: many watches on one stream.
 // - recipes/: the Lock and Election services.
-// - admin/: members, users, access keys, maintenance, health and reflection.
+// - admin/: members, users, access keys, maintenance, recovery, health and reflection.
 //
 // Rules:
 // - The state changes only through `propose`. A request that fails a check has changed nothing.
@@ -27,6 +27,9 @@ import type { GrpcServer, MethodHandler, Service } from "../../net/http2/index.t
 import { RpcError } from "../../net/http2/index.ts";
 import { accessKeyService } from "./admin/access-keys.ts";
 import { authService } from "./admin/auth.ts";
+import { CallLimiter } from "./admin/call-limiter.ts";
+import { recoveryService } from "./admin/recovery.ts";
+import { backupsMax } from "./admin/snapshot.ts";
 import { clusterService } from "./admin/cluster.ts";
 import { ApiContext, type ApiOptions } from "./call/context.ts";
 import { electionService } from "./recipes/election.ts";
@@ -66,12 +69,14 @@ export function createApi(options: ApiOptions): Api {
   const leader = new LeaderMonitor(api);
   const interceptor = new Interceptor(api, metrics, leader);
   const health = new HealthService(api);
+  const backups = new CallLimiter(backupsMax);
   const written = [
     kvService(api),
     watchService(api),
     leaseService(api),
     clusterService(api),
-    maintenanceService(api),
+    maintenanceService(api, backups),
+    recoveryService(api, backups),
     authService(api),
     accessKeyService(api),
     lockService(api),

@@ -18,7 +18,7 @@ import {
   type WatchedSocket,
 } from "../../net/listener/index.ts";
 import { showsOutage } from "../../admission/index.ts";
-import type { MemcachedCommand } from "../../wire/index.ts";
+import { type MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
 import { type Answer, Refusal } from "./commands/result.ts";
 import { BinaryParser } from "./protocol/binary-parser.ts";
 import { Input } from "./protocol/input.ts";
@@ -267,6 +267,9 @@ export class Connection implements Holder, Sender {
       const elapsedMs = this.#nowMs - sinceMs;
       commands.forEach((command, at) => {
         metrics.ended(command, answers[at] as Answer, elapsedMs);
+        if (command.action === MemcachedCommandAction.FLUSH) {
+          this.#auditFlush(command, answers[at] as Answer);
+        }
       });
       if (showsOutage(this.#services.admission.handle, elapsedMs)) {
         // Clients look for another server when their connection closes. What they have sent since
@@ -291,6 +294,19 @@ export class Connection implements Holder, Sender {
           }
         }
       }
+    });
+  }
+
+  #auditFlush({ expirySeconds }: MemcachedCommand, answer: Answer): void {
+    const { handle, callers } = this.#services.admission;
+    const { client } = this.#session;
+    handle.audit.record({
+      protocol: "memcached",
+      action: "flush_all",
+      subject: expirySeconds === 0 ? "" : `delay ${expirySeconds}`,
+      user: callers.userOf(client),
+      address: client.address,
+      outcome: answer instanceof Refusal ? answer.text : "ok",
     });
   }
 

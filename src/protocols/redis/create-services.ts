@@ -85,6 +85,7 @@ export function createServices(options: RedisOptions): Context {
     settings,
     recorder: new CommandRecorder({
       clock,
+      audit: node.audit,
       specs: commands.specs,
       metrics,
       statistics,

@@ -24,7 +24,7 @@ import { Misses } from "./misses.ts";
 import { RecordingReader } from "./recording-reader.ts";
 
 /** What the applier takes of a log entry. */
-export interface CommandEntry extends Omit<Position, "clockAgeMs"> {
+export interface CommandEntry extends Omit<Position, "clockAgeMs" | "user"> {
   readonly data: Uint8Array;
 }
 
@@ -180,12 +180,14 @@ export class Applier {
     }
     if (definition.isOnData === true) {
       checkReplayable(entry, this.#parts.features.value);
+    } else if (command.unixSeconds !== undefined) {
+      this.#parts.times.note(this.#parts.store.revision + 1, command.unixSeconds);
     }
     const request = read?.request ?? definition.message.decode(command.body);
     const permissions = this.#permissionsOf(command);
     const code = this.#refusal(definition, request, permissions);
     const clockAgeMs = Math.max(0, (command.taken ?? 0) - 1);
-    const position = { index, term, part, clockAgeMs, permissions };
+    const position = { index, term, part, clockAgeMs, user: command.user, permissions };
     const execution: Execution =
       code === undefined
         ? definition.execute(this.#parts, request, this.#commits, position)

@@ -66,11 +66,13 @@ function definitionOf(operation: Operation): CommandDefinition<unknown> {
     authorize: (caller, request) => operation.authorize(caller, request),
     isOnData: true,
     touch: ({ data }, request, part) => tryOut(() => tryOnData(operation, data, request, part)),
-    execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, permissions }) {
+    execute({ data, features, bumps }, request, sink, position) {
+      const { part = 0, clockAgeMs, user, permissions } = position;
       const context = {
         featureLevel: features.value,
         clockAgeMs,
         casOffset: bumps.casOffset,
+        user,
         permissions,
       };
       const { value, next } = transactInParts(
@@ -124,9 +126,9 @@ export function encodeCommand(
   if (kind !== "operation") {
     return encodeRawCommand(commands[kind].field, body, envelope);
   }
-  const { origin, sequence, user, authRevision, lastTerm } = envelope;
+  const { origin, sequence, user, authRevision, lastTerm, unixSeconds } = envelope;
   // Unless the leader changes it: then keys expire late, but not early.
   const taken = clockAgeMsMax + 1;
-  const timed = { origin, sequence, user, authRevision, lastTerm, taken };
+  const timed = { origin, sequence, user, authRevision, lastTerm, taken, unixSeconds };
   return encodeRawCommand(operationField, body, timed satisfies Required<CommandEnvelope>);
 }

@@ -123,8 +123,20 @@ export interface DataSettingsResult {
   readonly settings: DataStoreSettings;
 }
 
+export interface TrashResult {
+  readonly kind: "trash";
+  readonly revision: Revision;
+  /** Keys may have appeared in any database. */
+  readonly hasRestoredKeys: boolean;
+  /** Further steps are needed. */
+  readonly isRestoring: boolean;
+  /** Of a table that was restored; else empty. */
+  readonly tableName: string;
+}
+
 /** The results of commands on the data store. */
-export type DataStoreResult = OperationResult<unknown> | DataMaintenanceResult | DataSettingsResult;
+export type DataStoreResult =
+  OperationResult<unknown> | DataMaintenanceResult | DataSettingsResult | TrashResult;
 
 export type CommandResult =
   | PutResult

@@ -35,6 +35,7 @@ import {
   RevisionBump,
   SignOut,
   TokenIssue,
+  TrashChange,
   TxnRequest,
   UserCreation,
 } from "../../wire/index.ts";
@@ -47,6 +48,7 @@ import { compact, executeDeleteRange } from "./key-commands.ts";
 import { checkpointLeases, expireLeases, grantLease, revokeLease } from "./lease-commands.ts";
 import { bumpRevision } from "./revision-bumps.ts";
 import { touchDeleteRange, touchLease, touchPut, touchTxn } from "./touch.ts";
+import { changeTrash } from "./trash-commands.ts";
 import { executePut, executeTxn, txnPuts } from "./txn.ts";
 
 const byNoAlarm = (): boolean => false;
@@ -230,6 +232,16 @@ export const commands: Definitions = {
     isOnData: true,
     touch: touchNothing,
     execute: changeSettings,
+  },
+  trashChange: {
+    field: 40,
+    name: "TrashChange",
+    message: TrashChange,
+    stoppedBy: byCorruption,
+    authorize: onlyRoot,
+    isOnData: true,
+    touch: touchNothing,
+    execute: changeTrash,
   },
   aclChange: {
     field: 34,

@@ -66,7 +66,7 @@ function nextClock(old: StateClock, request: DataMaintenance, correctsDate: bool
   return { clockMs, clockOffsetMs: dateMs - clockMs };
 }
 
-function nowOf(clock: StateClock): Now {
+export function nowOf(clock: StateClock): Now {
   return { clockMs: clock.clockMs, unixMs: toUnixMs(clock, clock.clockMs) };
 }
 
@@ -96,7 +96,12 @@ function runTableJobs(
 
 export function isOfDataStore(result: CommandResult): result is DataStoreResult {
   const { kind } = result;
-  return kind === "operation" || kind === "dataMaintenance" || kind === "dataSettings";
+  return (
+    kind === "operation" ||
+    kind === "dataMaintenance" ||
+    kind === "dataSettings" ||
+    kind === "trash"
+  );
 }
 
 /**

@@ -12,6 +12,7 @@ import type { FeatureLevel } from "./feature-level.ts";
 import type { DataTransaction } from "./operation.ts";
 import type { MigratingStore } from "./release-0-2/migrating-store.ts";
 import type { RevisionBumps } from "./revision-bumps.ts";
+import type { RevisionTimes } from "./revision-times.ts";
 
 /** The replicated state, in parts. */
 export interface ReplicatedParts {
@@ -25,6 +26,7 @@ export interface ReplicatedParts {
   readonly auth: AuthStore;
   readonly features: FeatureLevel;
   readonly bumps: RevisionBumps;
+  readonly times: RevisionTimes;
 }
 
 /** Where in the log a command stands, when it was taken, and from whom. */
@@ -35,6 +37,7 @@ export interface Position {
   readonly part?: number | undefined;
   /** The leader took it this long after what the clock of the data store tells. */
   readonly clockAgeMs: number;
+  readonly user: string;
   /** Of its caller; undefined where everything is permitted. */
   readonly permissions?: CallerPermissions | undefined;
 }

@@ -43,5 +43,6 @@ export { FeatureLevel, featureLevelKey } from "./feature-level.ts";
 export { readTogether } from "./recording-transaction.ts";
 export { checkLogTail } from "./release-0-2/unmigrated-log.ts";
 export { bumpedRevisionMax, revisionBumpKey, RevisionBumps } from "./revision-bumps.ts";
+export { RevisionTimes, revisionTimesRange } from "./revision-times.ts";
 export { readTxn } from "./txn.ts";
 export { MigratingStore, migrationKey } from "./release-0-2/migrating-store.ts";

@@ -68,6 +68,8 @@ export interface OperationContext {
   readonly casOffset?: number;
   /** The operation does what it did in the versions that know no higher one. */
   readonly featureLevel: number;
+  /** Of the caller; empty without authentication. */
+  readonly user?: string;
   /** Of the caller, for keys that the request does not name. Undefined without authentication. */
   readonly permissions?: PermissionChecker | undefined;
 }

@@ -11,8 +11,18 @@ import type { CollectionType, DataType } from "./key-record.ts";
 import { type NamePattern, scanInLog, scanInPlace, type ScannedKeys } from "./key-scan.ts";
 import type { StringPart } from "./strings/long-string.ts";
 import { notPlain, plainText } from "./strings/plain-text.ts";
-import { hashEnd, hashOf, headBound, headKey, nameOfHead } from "./records.ts";
+import {
+  hashEnd,
+  hashOf,
+  hashOfHead,
+  headBound,
+  headKey,
+  nameOfHead,
+  spaceOfHead,
+  spaceRange,
+} from "./records.ts";
 import type { Cas, StringMetadata } from "./strings/string-metadata.ts";
+import type { Merge } from "./trash/trash-bin.ts";
 
 /** A key in use takes the memory of so many elements. */
 const elementsPerKey = 3;
@@ -26,8 +36,9 @@ export class WrongTypeError extends Error {
 export type OnUse = (hash: number, exists: boolean, key: Uint8Array, databaseIndex: number) => void;
 
 export class Database {
-  /** The prefix of its keys in the store. */
+  /** The prefix of its keys in the store; during a merge, of those that have not moved yet. */
   readonly space: number;
+  readonly merge: Merge | undefined;
   readonly #store: CollectionStore;
   readonly #reader: DataReader;
   /** Keys with a deadline up to this are gone. */
@@ -47,7 +58,7 @@ export class Database {
   constructor(
     store: CollectionStore,
     index: number,
-    space: number,
+    place: number | Merge,
     expiredMs: number,
     onUse?: OnUse,
   ) {
@@ -55,8 +66,20 @@ export class Database {
     this.#onUse = onUse;
     this.#store = store;
     this.#reader = store.reader;
-    this.space = space;
+    this.merge = typeof place === "number" ? undefined : place;
+    this.space = typeof place === "number" ? place : place.newer;
     this.#expiredMs = expiredMs;
+  }
+
+  /** That of the keys with this hash. */
+  spaceOf(hash: number): number {
+    const { merge } = this;
+    return merge !== undefined && hash < merge.boundary ? merge.older : this.space;
+  }
+
+  /** Whether the record is that of one of its keys. */
+  owns(head: Uint8Array): boolean {
+    return this.spaceOf(hashOfHead(head)) === spaceOfHead(head);
   }
 
   /** Another command begins. In a script it may name a key by the same array as the last one. */
@@ -95,7 +118,7 @@ export class Database {
     }
     this.#store.work.keep(1, key.length);
     this.#store.work.hold(elementsPerKey - 1);
-    const head = headKey(this.space, hash, key);
+    const head = headKey(this.spaceOf(hash), hash, key);
     const made = new KeyEntry(this.#store, head, this.#expiredMs, wantsValue);
     this.#lastHash = hash;
     made.next = first;
@@ -198,7 +221,7 @@ export class Database {
    */
   plainString(key: Uint8Array): Uint8Array | undefined | typeof notPlain {
     const hash = hashOf(key);
-    const record = this.#reader.value(headKey(this.space, hash, key));
+    const record = this.#reader.value(headKey(this.spaceOf(hash), hash, key));
     const text = record && plainText(record, this.#expiredMs, this.#store.horizon);
     if (text !== notPlain) {
       this.#onUse?.(hash, text !== undefined, key, this.#index);
@@ -356,24 +379,36 @@ export class Database {
     return metadata.cas !== 0 || isChanged ? metadata.cas : this.#reader.revisionOf(head);
   }
 
-  /** The records of its keys, each of which is written when its key changes. */
+  /** The records of the keys in `space`, each of which is written when its key changes. */
   get headRange(): readonly [Uint8Array, Uint8Array] {
-    return [headBound(this.space, 0), headBound(this.space, hashEnd)];
+    return spaceRange(this.space);
+  }
+
+  /** Of the keys that lie in the older space of a merge. */
+  get #mergedCount(): number {
+    const { merge } = this;
+    return merge === undefined
+      ? 0
+      : this.#reader.count(headBound(merge.older, 0), headBound(merge.older, merge.boundary));
   }
 
   /** Expired keys count until they are removed. */
   get keyCount(): number {
     this.#flushUsed();
-    return this.#reader.count(...this.headRange);
+    return this.#mergedCount + this.#reader.count(...this.headRange);
   }
 
   get liveKeyCount(): number {
-    return this.keyCount - expiredCount(this.#store, this.#expiredMs, this.space);
+    return this.keyCount - expiredCount(this.#store, this.#expiredMs, (head) => this.owns(head));
   }
 
   /** The key of a rank below `keyCount`, in the order of `scan`; undefined when it has expired. */
   keyAt(rank: number): Uint8Array | undefined {
-    const head = this.#reader.keyAt(...this.headRange, rank);
+    const mergedCount = this.#mergedCount;
+    const head =
+      rank < mergedCount
+        ? this.#reader.keyAt(...spaceRange(this.spaceOf(0)), rank)
+        : this.#reader.keyAt(...this.headRange, rank - mergedCount);
     this.#store.work.read(1, 0);
     this.#store.work.readKey(head);
     const key = head && nameOfHead(head);
@@ -388,7 +423,9 @@ export class Database {
   scan(cursor: number, limit: number, pattern?: NamePattern, step = 1): ScannedKeys {
     this.#flushUsed();
     const exists = (key: Uint8Array): boolean => this.typeAlone(key) !== undefined;
-    const scanned = { store: this.#store, space: this.space, expiredMs: this.#expiredMs, exists };
+    const space = this.spaceOf(cursor);
+    const endHash = space === this.merge?.older ? this.merge.boundary : hashEnd;
+    const scanned = { store: this.#store, space, endHash, expiredMs: this.#expiredMs, exists };
     const scan = this.#store.isReadOnly ? scanInPlace : scanInLog;
     return scan(scanned, { cursor, limit, step, pattern });
   }

@@ -26,13 +26,16 @@ export type {
 } from "./collections/collection.ts";
 export { Database, type OnUse, WrongTypeError } from "./database.ts";
 export type { ScannedKeys } from "./key-scan.ts";
-export { hashOf, nameOfHead, settingsKey } from "./records.ts";
+export { cursorStep, hashOf, headsRange, nameOfHead, settingsKey } from "./records.ts";
+export * from "./trash/restore-keys.ts";
+export * from "./trash/trash-bin.ts";
 export {
   hasDatabase,
   isOutdated,
   readReplica,
   removalClockMs,
   type Replica,
+  tablesBit,
 } from "./replica.ts";
 export * from "./expiry/eviction.ts";
 export * from "./expiry/expiring-keys.ts";

@@ -27,6 +27,8 @@ export interface ScannedKeys {
 interface ScannedSpace {
   readonly store: CollectionStore;
   readonly space: number;
+  /** Keys from this hash on lie in another space. */
+  readonly endHash: number;
   readonly expiredMs: number;
   exists(key: Uint8Array): boolean;
 }
@@ -39,32 +41,31 @@ interface KeyScan {
 }
 
 export function scanInLog(
-  { store, space, expiredMs, exists }: ScannedSpace,
+  { store, space, endHash, expiredMs, exists }: ScannedSpace,
   { cursor, limit, step, pattern }: KeyScan,
 ): ScannedKeys {
-  const end = headBound(space, hashEnd);
+  const end = headBound(space, endHash);
   const heads = store.reader.keys(headBound(space, cursor), end, limit, false);
   store.work.read(heads.length, totalLength(heads));
   const last = heads.at(-1);
   if (last === undefined) {
-    return { cursor: 0, keys: [] };
+    return { cursor: endHash % hashEnd, keys: [] };
   }
   const next = cursorBehind(last, step);
   // No cursor lies between the last key and these.
   const rest = [successor(last), headBound(space, next)] as const;
   const others = store.reader.keys(...rest, Number.MAX_SAFE_INTEGER, false);
-  const isEnd = heads.length < limit || next === hashEnd;
   const expired = dueHashes(store, expiredMs);
   const keys = [...heads, ...others]
     .filter((head) => expired?.has(hashOfHead(head)) === false || exists(nameOfHead(head)))
     .map(nameOfHead)
     .filter((key) => pattern?.matchesPart(key, 0, key.length) !== false);
-  return { cursor: isEnd ? 0 : next, keys };
+  return { cursor: (heads.length < limit ? endHash : next) % hashEnd, keys };
 }
 
 /** Copies only the names that match. It counts other records, so it is not for the log. */
 export function scanInPlace(
-  { store, space, expiredMs, exists }: ScannedSpace,
+  { store, space, endHash, expiredMs, exists }: ScannedSpace,
   { cursor, limit, step, pattern }: KeyScan,
 ): ScannedKeys {
   const keys: Uint8Array[] = [];
@@ -79,10 +80,10 @@ export function scanInPlace(
       keys.push(copyOfPart(head, start + headNameAt, end));
     }
   };
-  const visit = (start: Uint8Array, endHash: number, countMax: number): void =>
-    store.reader.visit(start, headBound(space, endHash), countMax, false, false, take);
-  visit(headBound(space, cursor), hashEnd, limit);
-  const next = last === undefined ? hashEnd : cursorBehind(last, step);
+  const visit = (start: Uint8Array, toHash: number, countMax: number): void =>
+    store.reader.visit(start, headBound(space, toHash), countMax, false, false, take);
+  visit(headBound(space, cursor), endHash, limit);
+  const next = last === undefined ? endHash : cursorBehind(last, step);
   if (last !== undefined) {
     visit(successor(last), next, Number.MAX_SAFE_INTEGER);
   }

@@ -3,7 +3,15 @@
 // The state has a clock that only the log moves (expiry/clock.ts). So all members agree on what has
 // expired, and a key is gone for everybody at the same entry.
 
-import { AssertionError, emptyBytes, readU64, writeU64 } from "../../base/index.ts";
+import {
+  AssertionError,
+  concatBytes,
+  emptyBytes,
+  fromUtf8Exactly,
+  readU64,
+  utf8,
+  writeU64,
+} from "../../base/index.ts";
 import { readClock, type StateClock } from "./expiry/clock.ts";
 import type { CollectionStore } from "./collections/collection.ts";
 import type { DataReader, DataWriter } from "./data-store.ts";
@@ -19,12 +27,21 @@ import {
   nextIdKey,
   readU48,
   spaceKey,
-  spaceOfHead,
+  spaceRange,
   writeU48,
 } from "./records.ts";
 import { type Replica, writeReplica } from "./replica.ts";
 import { anyHash, discardOf, hasReservations, Reservations } from "./reservations.ts";
 import { readDeadline } from "./expiry/stored-deadline.ts";
+import {
+  type Deletion,
+  keyTrash,
+  type Merge,
+  readRestoration,
+  type Restoration,
+  type TrashedSpace,
+  writeRestoration,
+} from "./trash/trash-bin.ts";
 import { Work } from "./work.ts";
 
 /** Databases that clients choose by a number. */
@@ -40,7 +57,11 @@ export const transientDatabase: number = databasesMax + 3;
 const databaseCount = databasesMax + 4;
 
 /** The space of a database that is empty for whoever reads it; no database ever gets it. */
-const unusedSpace = 2 ** 48 - 2;
+const unusedSpace = 2 ** 47 - 2;
+/** Added to the stored space of a database while it is merged. Others need not look for a merge. */
+const mergeMark = 2 ** 47;
+/** In the record of a database, behind its space and the time at which it is cleared. */
+const deletionAt = 14;
 
 /**
  * A key is hidden so long after its deadline. That was counted from a time without fractions, and
@@ -106,8 +127,7 @@ export class KeySpace implements StateClock {
 
   /** Unlike `indexOf` it reads no record, which would count towards the bounds of a command. */
   #tellExpired(head: Uint8Array): void {
-    const space = spaceOfHead(head);
-    const index = this.#databases.findIndex((database) => database?.space === space);
+    const index = this.#databases.findIndex((database) => database?.owns(head) === true);
     this.discard(index, hashOfHead(head));
     this.onExpired?.(index, nameOfHead(head));
   }
@@ -126,7 +146,7 @@ export class KeySpace implements StateClock {
 
   /** `index` is below `databasesMax`. */
   reservationsOf(index: number): Reservations {
-    return new Reservations(this.reader, this.#writer, index, this.database(index).space);
+    return new Reservations(this.reader, this.#writer, index, this.#storedSpace(index));
   }
 
   /** Returns the id of the reservation. */
@@ -175,19 +195,35 @@ export class KeySpace implements StateClock {
   database(index: number): Database {
     let database = this.#databases[index];
     if (database === undefined) {
-      const space = this.#known?.database(index).space ?? this.#spaceOf(index);
+      const stored = this.#known ? this.#known.#storedSpace(index) : this.#spaceOf(index);
       checkDeadline((this.#known ?? this).#clearsAtMs[index] ?? 0, this.#store.horizon);
       const expiredMs = this.clockMs - roundingMs;
-      database = new Database(this.#store, index, space, expiredMs, this.#onUse);
+      const place = stored < mergeMark ? stored : this.#merge;
+      database = new Database(this.#store, index, place, expiredMs, this.#onUse);
       this.#databases[index] = database;
     }
     return database;
   }
 
+  get #merge(): Merge {
+    return readRestoration(this.reader)?.merge as Merge;
+  }
+
+  #storedSpace(index: number): number {
+    const { space, merge } = this.database(index);
+    return merge === undefined ? space : space + mergeMark;
+  }
+
+  /** The keys of a space that is in the trash. Nobody is told of changes. */
+  trashed(space: number): Database {
+    const store = { ...this.#store, onExpired: undefined, onDiscarded: undefined };
+    return new Database(store, databaseCount, space, this.clockMs - roundingMs);
+  }
+
   #spaceOf(index: number): number {
     const record = this.reader.value(spaceKey(index));
     const space = record === undefined ? index : readU48(record, 0);
-    if (record !== undefined && hasReservations(record)) {
+    if (record !== undefined && index < databasesMax && hasReservations(record)) {
       this.#reservedBits |= 1 << index;
     }
     const clearedMs = record === undefined || record.length === 6 ? 0 : readDeadline(record, 6);
@@ -195,78 +231,126 @@ export class KeySpace implements StateClock {
     if (clearedMs !== 0 && !isCleared) {
       this.#clearsAtMs[index] = clearedMs;
     }
-    return isCleared ? this.#leave(index, space) : space;
+    return isCleared ? this.#leave(index, space, record as Uint8Array) : space;
   }
 
-  /** The number of the database whose keys are stored under `space`; undefined for none. */
-  indexOf(space: number): number | undefined {
+  /** The number of the database that has the key with this record; undefined for none. */
+  indexOf(head: Uint8Array): number | undefined {
     for (let index = 0; index < databaseCount; index++) {
-      if (this.database(index).space === space) {
+      if (this.database(index).owns(head)) {
         return index;
       }
     }
     return undefined;
   }
 
-  /** Deletes all keys of a database, at a cost that does not depend on their number. */
-  clear(index: number): void {
-    const { space, keyCount } = this.database(index);
-    // A time to clear it, or reservations.
-    const hasMore = (this.reader.value(spaceKey(index))?.length ?? 6) > 6;
-    if (keyCount > 0) {
-      this.#writer.put(emptiedKey(space), emptyBytes);
-      this.#place(index, this.takeId());
-    } else if (hasMore) {
-      this.#place(index, space);
+  /**
+   * Deletes all keys of databases, at a cost that does not depend on their number. With a
+   * `deletion` they go to the trash.
+   */
+  clear(indexes: readonly number[], deletion?: Deletion): void {
+    const spaces = indexes.flatMap((index) => {
+      const { keyCount, merge } = this.database(index);
+      const stored = this.#storedSpace(index);
+      // A time to clear it, or reservations.
+      const hasMore = (this.reader.value(spaceKey(index))?.length ?? 6) > 6;
+      const isLeft = keyCount > 0 || merge !== undefined;
+      if (isLeft || hasMore) {
+        this.#place(index, isLeft ? this.takeId() : stored);
+      }
+      this.discard(index, anyHash);
+      return isLeft ? this.#spacesIn(index, stored) : [];
+    });
+    this.#dispose(spaces, deletion);
+  }
+
+  /** Of a database that has left them. That ends its merge. */
+  #spacesIn(databaseIndex: number, stored: number): TrashedSpace[] {
+    if (stored < mergeMark) {
+      return [{ databaseIndex, space: stored }];
     }
-    this.discard(index, anyHash);
+    const { id, merge } = readRestoration(this.reader) as Restoration;
+    const { newer, older } = merge as Merge;
+    writeRestoration(this.#writer, { id });
+    return [newer, older].map((space) => ({ databaseIndex, space }));
+  }
+
+  #dispose(spaces: readonly TrashedSpace[], deletion: Deletion | undefined): void {
+    if (deletion === undefined) {
+      spaces.forEach(({ space }) => this.#writer.put(emptiedKey(space), emptyBytes));
+    } else if (spaces.some(({ space }) => this.reader.count(...spaceRange(space)) > 0)) {
+      keyTrash.put(this.#writer, { ...deletion, id: this.takeId(), spaces });
+    }
   }
 
   /**
    * The same once the clock has reached `atMs`, for the keys that are there by then. Only the last
    * call for a database has an effect, and none if `clear` follows.
    */
-  clearLater(index: number, atMs: number): void {
-    const { space } = this.database(index);
-    const record = new Uint8Array(14);
-    writeU48(record, 0, space);
+  clearLater(index: number, atMs: number, deletion?: Deletion): void {
+    const record = new Uint8Array(deletionAt);
+    writeU48(record, 0, this.#storedSpace(index));
     writeU64(record, 6, atMs);
-    this.#writer.put(spaceKey(index), record);
+    const later = deletion ? utf8(JSON.stringify({ ...deletion, clockMs: atMs })) : emptyBytes;
+    this.#writer.put(spaceKey(index), concatBytes([record, later]));
     // Without a key that expires then nothing would move the clock.
-    const nameless = headKey(space, 0, emptyBytes);
+    const nameless = headKey(this.database(index).space, 0, emptyBytes);
     this.#writer.put(deadlineKey(atMs, nameless), emptyBytes);
   }
 
   /** Clears a database whose time has come, and returns the space that it has now. */
-  #leave(index: number, space: number): number {
+  #leave(index: number, stored: number, record: Uint8Array): number {
     if (this.#writer === readOnly) {
       return unusedSpace;
     }
     const next = this.takeId();
-    const record = new Uint8Array(6);
-    writeU48(record, 0, next);
-    this.#writer.put(emptiedKey(space), emptyBytes);
-    this.#writer.put(spaceKey(index), record);
+    const later = fromUtf8Exactly(record.subarray(deletionAt));
+    const deletion = later === "" ? undefined : (JSON.parse(later) as Deletion);
+    this.#dispose(this.#spacesIn(index, stored), deletion);
+    this.#writeSpace(index, next);
     return next;
   }
 
   swap(first: number, second: number): void {
     if (first !== second) {
-      const { space } = this.database(first);
-      this.#place(first, this.database(second).space);
-      this.#place(second, space);
+      const stored = this.#storedSpace(first);
+      this.#place(first, this.#storedSpace(second));
+      this.#place(second, stored);
       this.discard(first, anyHash);
       this.discard(second, anyHash);
     }
   }
 
-  #place(index: number, space: number): void {
-    const record = new Uint8Array(6);
-    writeU48(record, 0, space);
-    this.#writer.put(spaceKey(index), record);
+  /** For a restoration, which has stored its merge. No database may be used afterwards. */
+  beginMerge(index: number): void {
+    this.#replaceSpace(index, this.database(index).space + mergeMark);
+  }
+
+  /** The same before it removes the merge. The database may have been swapped meanwhile. */
+  endMerge({ newer, older }: Merge): void {
+    for (let index = 0; index <= commonDatabase; index++) {
+      if (this.database(index).space === newer) {
+        this.#replaceSpace(index, older);
+      }
+    }
+  }
+
+  #replaceSpace(index: number, stored: number): void {
+    this.#writeSpace(index, stored, this.reader.value(spaceKey(index))?.subarray(6));
+  }
+
+  #place(index: number, stored: number): void {
+    this.#writeSpace(index, stored);
     this.database(index).flush();
     this.#databases[index] = undefined;
     this.#reservedBits &= ~(1 << index);
+  }
+
+  #writeSpace(index: number, stored: number, rest: Uint8Array = emptyBytes): void {
+    const record = new Uint8Array(6 + rest.length);
+    writeU48(record, 0, stored);
+    record.set(rest, 6);
+    this.#writer.put(spaceKey(index), record);
   }
 
   /** As that of `DataWriter`. */

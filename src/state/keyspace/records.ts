@@ -7,6 +7,7 @@
 //                                          when it will be emptied, and its reservations
 //   0x00 0x03                              the settings of the whole store (apply/data-settings.ts)
 //   0x00 0x04                              the databases that are replicas (replica.ts)
+//   0x00 0x05                              the restore from the trash that is under way
 //   0x01 space(6) hash(6) key              a key: its type, its deadline, and its value or an id
 //   0x02 id(8) element                     an element of a large collection, or a chunk of a long
 //                                          string
@@ -16,6 +17,7 @@
 //   0x06 deadline(8) space(6) hash(6) key  a hash in which fields may have expired from then on
 //   0x07 id(8) element                     elements of a large collection that nobody asks for any
 //                                          more, from this one to the one that is the value
+//   0x08 id(8)                             databases in the trash (trash/trash-bin.ts)
 //
 // Keys are ordered by a hash. So a cursor of SCAN is a number that means the same on every member
 // and after any change. Spaces and ids are never used again: whatever refers to one that is gone
@@ -40,6 +42,8 @@ export const nextIdKey: Uint8Array = Uint8Array.of(0, 1);
 
 export const settingsKey: Uint8Array = Uint8Array.of(0, 3);
 export const replicaKey: Uint8Array = Uint8Array.of(0, 4);
+export const restorationKey: Uint8Array = Uint8Array.of(0, 5);
+export const trashPrefix: Uint8Array = Uint8Array.of(8);
 
 const headPrefix = 1;
 const elementPrefix = 2;
@@ -129,6 +133,14 @@ export function headBound(space: number, hash: number): Uint8Array {
   writeU48(key, hashAt, hash);
   return key;
 }
+
+/** The records of all keys of a space. */
+export function spaceRange(space: number): readonly [Uint8Array, Uint8Array] {
+  return [headBound(space, 0), headBound(space, hashEnd)];
+}
+
+/** The cursors that clients get are multiples of it. */
+export const cursorStep: number = 2 ** 17;
 
 /** The first multiple of `step` above the hash of a key. */
 export function cursorBehind(head: Uint8Array, step: number): number {

@@ -8,7 +8,7 @@ import { replicaKey } from "./records.ts";
 export interface Replica {
   /** The process that writes it. Empty once that has ended: then any write ends the replica. */
   readonly owner: string;
-  /** A bit for each database. */
+  /** A bit for each database, and `tablesBit`. */
   readonly databases: number;
   /** Of the owner's last transaction. */
   readonly sequence: number;
@@ -17,6 +17,9 @@ export interface Replica {
   /** The time of the source there, by the clock of the state; 0 if expiry need not wait for it. */
   readonly heldMs: number;
 }
+
+/** All tables belong to the replica too. */
+export const tablesBit = 24;
 
 /** @limit redis: Time that `import --follow` may be behind its source. It copies anew. */
 export const replicaLagMsMax = 86_400_000;

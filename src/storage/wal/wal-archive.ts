@@ -50,7 +50,7 @@ export class WalArchive implements LogArchive {
   /** Oldest first. */
   readonly #aside: { readonly sequence: number; readonly sizeBytes: number }[] = [];
   #asideBytes = 0;
-  #neededAfter: number = Number.POSITIVE_INFINITY;
+  readonly #neededAfter = { members: Infinity, backup: Infinity };
   #removing: Promise<void> = Promise.resolve();
 
   constructor(files: ArchiveFiles) {
@@ -115,8 +115,8 @@ export class WalArchive implements LogArchive {
     }
   }
 
-  keepAfter(index: LogIndex | undefined): void {
-    this.#neededAfter = index ?? Number.POSITIVE_INFINITY;
+  keepAfter(index: LogIndex | undefined, reader: "members" | "backup" = "members"): void {
+    this.#neededAfter[reader] = index ?? Number.POSITIVE_INFINITY;
     const newestAside = this.#aside.at(-1);
     if (newestAside !== undefined) {
       this.#forgetBefore(Math.min(this.#firstNeeded, newestAside.sequence + 1));
@@ -184,7 +184,8 @@ export class WalArchive implements LogArchive {
 
   /** The number of the oldest segment that somebody needs. */
   get #firstNeeded(): number {
-    return this.#extentAfter(this.#neededAfter)?.sequence ?? Number.POSITIVE_INFINITY;
+    const extents = Object.values(this.#neededAfter).map((index) => this.#extentAfter(index));
+    return Math.min(...extents.map((extent) => extent?.sequence ?? Number.POSITIVE_INFINITY));
   }
 
   /** The extent in which the entry after `index` is or will be; undefined if it is gone. */

@@ -32,13 +32,13 @@ export interface WalRecovered {
   readonly entries: readonly Entry[];
 }
 
-/** Entries for members that need older ones than the leader has in memory. */
+/** Entries for members and backups that need older ones than there are in memory. */
 export interface LogArchive {
   /**
    * Entries after `index` stay when the log is cut, as long as the disk has free space. Those that
-   * were kept before it go; all of them for undefined.
+   * were kept before it go; all of them for undefined. Each reader has its own place.
    */
-  keepAfter(index: LogIndex | undefined): void;
+  keepAfter(index: LogIndex | undefined, reader?: "members" | "backup"): void;
   /** About what the entries after `index` take; undefined when they are not all here. */
   bytesAfter(index: LogIndex): number | undefined;
   /**

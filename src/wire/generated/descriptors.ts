@@ -51,6 +51,123 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
     ],
   },
+  "quoratepb.TrashListRequest": {
+    module: "recovery",
+    fields: [],
+  },
+  "quoratepb.TrashListResponse": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+      { number: 2, name: "items", jsonName: "items", property: "items", type: "quoratepb.TrashItem", repeated: true },
+    ],
+  },
+  "quoratepb.TrashItem": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "id", jsonName: "id", property: "id", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "command", jsonName: "command", property: "command", type: "string", repeated: false },
+      { number: 3, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+      { number: 4, name: "deleted_ms", jsonName: "deletedMs", property: "deletedMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "kept_until_ms", jsonName: "keptUntilMs", property: "keptUntilMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 6, name: "databases", jsonName: "databases", property: "databases", type: "uint32", repeated: true },
+      { number: 7, name: "table", jsonName: "table", property: "table", type: "string", repeated: false },
+      { number: 8, name: "count", jsonName: "count", property: "count", type: "uint64", repeated: false, asNumber: true },
+      { number: 9, name: "is_restoring", jsonName: "isRestoring", property: "isRestoring", type: "bool", repeated: false },
+    ],
+  },
+  "quoratepb.TrashEntryRequest": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "id", jsonName: "id", property: "id", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.TrashEntryResponse": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+      { number: 2, name: "table", jsonName: "table", property: "table", type: "string", repeated: false },
+    ],
+  },
+  "quoratepb.RevisionTimesRequest": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "revisions", jsonName: "revisions", property: "revisions", type: "uint64", repeated: true, asNumber: true },
+      { number: 2, name: "unix_seconds", jsonName: "unixSeconds", property: "unixSeconds", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.RevisionTimesResponse": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+      { number: 2, name: "unix_seconds", jsonName: "unixSeconds", property: "unixSeconds", type: "uint64", repeated: true, asNumber: true },
+      { number: 3, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.StateCopyRequest": {
+    module: "recovery",
+    fields: [],
+  },
+  "quoratepb.StateCopyResponse": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+      { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "unix_seconds", jsonName: "unixSeconds", property: "unixSeconds", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "size_bytes", jsonName: "sizeBytes", property: "sizeBytes", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "chunk", jsonName: "chunk", property: "chunk", type: "bytes", repeated: false },
+    ],
+  },
+  "quoratepb.LogPosition": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "fingerprint", jsonName: "fingerprint", property: "fingerprint", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.LogReadRequest": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "after", jsonName: "after", property: "after", type: "quoratepb.LogPosition", repeated: false },
+      { number: 2, name: "restorable_seconds", jsonName: "restorableSeconds", property: "restorableSeconds", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.LogReadResponse": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
+      { number: 2, name: "is_lost", jsonName: "isLost", property: "isLost", type: "bool", repeated: false },
+      { number: 3, name: "piece", jsonName: "piece", property: "piece", type: "bytes", repeated: false },
+      { number: 4, name: "last", jsonName: "last", property: "last", type: "quoratepb.LogPosition", repeated: false },
+      { number: 5, name: "until_seconds", jsonName: "untilSeconds", property: "untilSeconds", type: "uint64", repeated: false, asNumber: true },
+      { number: 6, name: "more", jsonName: "more", property: "more", type: "bool", repeated: false },
+    ],
+  },
+  "quoratepb.LogPiece": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "first_index", jsonName: "firstIndex", property: "firstIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "entries", jsonName: "entries", property: "entries", type: "quoratepb.LogPieceEntry", repeated: true },
+      { number: 3, name: "mark", jsonName: "mark", property: "mark", type: "quoratepb.StateMark", repeated: false },
+    ],
+  },
+  "quoratepb.LogPieceEntry": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "command", jsonName: "command", property: "command", type: "bytes", repeated: false },
+    ],
+  },
+  "quoratepb.StateMark": {
+    module: "recovery",
+    fields: [
+      { number: 1, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "auth_revision", jsonName: "authRevision", property: "authRevision", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "lease_count", jsonName: "leaseCount", property: "leaseCount", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "data_revision", jsonName: "dataRevision", property: "dataRevision", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "data_digest", jsonName: "dataDigest", property: "dataDigest", type: "uint32", repeated: false },
+    ],
+  },
   "quoratepb.Command": {
     module: "storage",
     fields: [
@@ -60,6 +177,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 4, name: "auth_revision", jsonName: "authRevision", property: "authRevision", type: "uint64", repeated: false, asNumber: true },
       { number: 5, name: "last_term", jsonName: "lastTerm", property: "lastTerm", type: "uint64", repeated: false, asNumber: true },
       { number: 6, name: "taken", jsonName: "taken", property: "taken", type: "uint32", repeated: false },
+      { number: 7, name: "unix_seconds", jsonName: "unixSeconds", property: "unixSeconds", type: "uint64", repeated: false, asNumber: true },
       { number: 8, name: "put", jsonName: "put", property: "put", type: "etcdserverpb.PutRequest", repeated: false, oneof: "body" },
       { number: 9, name: "delete_range", jsonName: "deleteRange", property: "deleteRange", type: "etcdserverpb.DeleteRangeRequest", repeated: false, oneof: "body" },
       { number: 10, name: "txn", jsonName: "txn", property: "txn", type: "etcdserverpb.TxnRequest", repeated: false, oneof: "body" },
@@ -92,6 +210,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 37, name: "sign_out", jsonName: "signOut", property: "signOut", type: "quoratepb.SignOut", repeated: false, oneof: "body" },
       { number: 38, name: "access_key_create", jsonName: "accessKeyCreate", property: "accessKeyCreate", type: "quoratepb.AccessKeyCreation", repeated: false, oneof: "body" },
       { number: 39, name: "access_key_delete", jsonName: "accessKeyDelete", property: "accessKeyDelete", type: "quoratepb.AccessKeyDeleteRequest", repeated: false, oneof: "body" },
+      { number: 40, name: "trash_change", jsonName: "trashChange", property: "trashChange", type: "quoratepb.TrashChange", repeated: false, oneof: "body" },
     ],
   },
   "quoratepb.DataMaintenance": {
@@ -108,6 +227,13 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 9, name: "earliest_ms", jsonName: "earliestMs", property: "earliestMs", type: "uint64", repeated: false, asNumber: true },
       { number: 10, name: "latest_ms", jsonName: "latestMs", property: "latestMs", type: "uint64", repeated: false, asNumber: true },
       { number: 11, name: "table_jobs_max", jsonName: "tableJobsMax", property: "tableJobsMax", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.TrashChange": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "action", jsonName: "action", property: "action", type: "quoratepb.TrashChange.Action", repeated: false },
+      { number: 2, name: "ids", jsonName: "ids", property: "ids", type: "uint64", repeated: true, asNumber: true },
     ],
   },
   "quoratepb.TimeAnswer": {
@@ -519,6 +645,24 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 12, name: "follows", jsonName: "follows", property: "follows", type: "bool", repeated: false },
       { number: 13, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
       { number: 14, name: "time_source", jsonName: "timeSource", property: "timeSource", type: "quoratepb.TimeSource", repeated: false },
+    ],
+  },
+  "quoratepb.AuditEvent": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "at_ms", jsonName: "atMs", property: "atMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "protocol", jsonName: "protocol", property: "protocol", type: "string", repeated: false },
+      { number: 3, name: "action", jsonName: "action", property: "action", type: "string", repeated: false },
+      { number: 4, name: "subject", jsonName: "subject", property: "subject", type: "string", repeated: false },
+      { number: 5, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+      { number: 6, name: "address", jsonName: "address", property: "address", type: "string", repeated: false },
+      { number: 7, name: "outcome", jsonName: "outcome", property: "outcome", type: "string", repeated: false },
+    ],
+  },
+  "quoratepb.AuditEvents": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "events", jsonName: "events", property: "events", type: "quoratepb.AuditEvent", repeated: true },
     ],
   },
   "etcdserverpb.ResponseHeader": {
@@ -1427,6 +1571,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
 
 /** Every enum by full name: number of each name. */
 export const enumDescriptors: Readonly<Record<string, EnumDescriptor>> = {
+  "quoratepb.TrashChange.Action": {"DISCARD":0,"RESTORE":1,"CONTINUE":2},
   "quoratepb.MemcachedCommand.Action": {"GET":0,"SET":1,"ADD":2,"REPLACE":3,"APPEND":4,"PREPEND":5,"INCREMENT":6,"DECREMENT":7,"DELETE":8,"INVALIDATE":9,"FLUSH":10},
   "quoratepb.ConfChangeStep.Kind": {"ADD_VOTER":0,"ADD_LEARNER":1,"REMOVE":2,"UPDATE":3},
   "etcdserverpb.RangeRequest.SortOrder": {"NONE":0,"ASCEND":1,"DESCEND":2},
@@ -1450,6 +1595,14 @@ export const serviceDescriptors: Readonly<
     AccessKeyCreate: { request: "quoratepb.AccessKeyCreateRequest", response: "quoratepb.AccessKeyCreateResponse", requestStream: false, responseStream: false },
     AccessKeyList: { request: "quoratepb.AccessKeyListRequest", response: "quoratepb.AccessKeyListResponse", requestStream: false, responseStream: false },
     AccessKeyDelete: { request: "quoratepb.AccessKeyDeleteRequest", response: "quoratepb.AccessKeyDeleteResponse", requestStream: false, responseStream: false },
+  },
+  "quoratepb.Recovery": {
+    TrashList: { request: "quoratepb.TrashListRequest", response: "quoratepb.TrashListResponse", requestStream: false, responseStream: false },
+    TrashRestore: { request: "quoratepb.TrashEntryRequest", response: "quoratepb.TrashEntryResponse", requestStream: false, responseStream: false },
+    TrashDelete: { request: "quoratepb.TrashEntryRequest", response: "quoratepb.TrashEntryResponse", requestStream: false, responseStream: false },
+    RevisionTimes: { request: "quoratepb.RevisionTimesRequest", response: "quoratepb.RevisionTimesResponse", requestStream: false, responseStream: false },
+    StateCopy: { request: "quoratepb.StateCopyRequest", response: "quoratepb.StateCopyResponse", requestStream: false, responseStream: true },
+    LogRead: { request: "quoratepb.LogReadRequest", response: "quoratepb.LogReadResponse", requestStream: false, responseStream: false },
   },
   "etcdserverpb.KV": {
     Range: { request: "etcdserverpb.RangeRequest", response: "etcdserverpb.RangeResponse", requestStream: false, responseStream: false },

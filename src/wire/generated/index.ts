@@ -4,6 +4,7 @@ export * from "./access_keys.ts";
 export * from "./auth.ts";
 export * from "./health.ts";
 export * from "./kv.ts";
+export * from "./recovery.ts";
 export * from "./reflection.ts";
 export * from "./rpc.ts";
 export * from "./storage.ts";

@@ -14,6 +14,7 @@ export interface Command {
   readonly authRevision: number;
   readonly lastTerm: number;
   readonly taken: number;
+  readonly unixSeconds: number;
   readonly body: 
     | { readonly kind: "put"; readonly value: PutRequest }
     | { readonly kind: "deleteRange"; readonly value: DeleteRangeRequest }
@@ -47,6 +48,7 @@ export interface Command {
     | { readonly kind: "signOut"; readonly value: SignOut }
     | { readonly kind: "accessKeyCreate"; readonly value: AccessKeyCreation }
     | { readonly kind: "accessKeyDelete"; readonly value: AccessKeyDeleteRequest }
+    | { readonly kind: "trashChange"; readonly value: TrashChange }
     | undefined;
 }
 
@@ -59,6 +61,7 @@ const commandFields: KnownFields = {
     4: "AuthRevision",
     5: "LastTerm",
     6: "Taken",
+    7: "UnixSeconds",
     8: "Put",
     9: "DeleteRange",
     10: "Txn",
@@ -91,6 +94,7 @@ const commandFields: KnownFields = {
     37: "SignOut",
     38: "AccessKeyCreate",
     39: "AccessKeyDelete",
+    40: "TrashChange",
   },
 };
 
@@ -103,6 +107,7 @@ export const Command = {
       authRevision: partial.authRevision ?? 0,
       lastTerm: partial.lastTerm ?? 0,
       taken: partial.taken ?? 0,
+      unixSeconds: partial.unixSeconds ?? 0,
       body: partial.body ?? undefined,
     };
   },
@@ -112,6 +117,12 @@ export const Command = {
     return sharedWriter.finish();
   },
   encodeTo(message: Command, writer: Writer): void {
+    if (message.body?.kind === "trashChange") {
+      const mark = writer.mark();
+      TrashChange.encodeTo(message.body.value, writer);
+      writer.lengthSince(mark);
+      writer.tag(322);
+    }
     if (message.body?.kind === "accessKeyDelete") {
       const mark = writer.mark();
       AccessKeyDeleteRequest.encodeTo(message.body.value, writer);
@@ -304,6 +315,10 @@ export const Command = {
       writer.lengthSince(mark);
       writer.tag(66);
     }
+    if (message.unixSeconds !== 0) {
+      writer.uint64(message.unixSeconds);
+      writer.tag(56);
+    }
     if (message.taken !== 0) {
       writer.uint64(message.taken);
       writer.tag(48);
@@ -340,6 +355,7 @@ export const Command = {
     let authRevision: Command["authRevision"] = 0;
     let lastTerm: Command["lastTerm"] = 0;
     let taken: Command["taken"] = 0;
+    let unixSeconds: Command["unixSeconds"] = 0;
     let body: Command["body"] = undefined;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
@@ -361,6 +377,9 @@ export const Command = {
           break;
         case 48:
           taken = reader.uint32();
+          break;
+        case 56:
+          unixSeconds = reader.uint64();
           break;
         case 66: {
           const outer = reader.enter();
@@ -554,11 +573,17 @@ export const Command = {
           reader.leave(outer);
           break;
         }
+        case 322: {
+          const outer = reader.enter();
+          body = { kind: "trashChange", value: TrashChange.decodeFrom(reader) };
+          reader.leave(outer);
+          break;
+        }
         default:
           reader.unknown(tag, commandFields);
       }
     }
-    return { origin, sequence, user, authRevision, lastTerm, taken, body };
+    return { origin, sequence, user, authRevision, lastTerm, taken, unixSeconds, body };
   },
 };
 
@@ -718,6 +743,87 @@ export const DataMaintenance = {
       }
     }
     return { term, clockMs, expiredMax, sweptMax, compact, evicted, evictedRevision, isWallTime, earliestMs, latestMs, tableJobsMax };
+  },
+};
+
+/** quoratepb.TrashChange.Action. Open: a peer may send numbers that are not listed. */
+export type TrashChangeAction = number;
+
+export const TrashChangeAction = {
+  DISCARD: 0,
+  RESTORE: 1,
+  CONTINUE: 2,
+} as const;
+
+/** quoratepb.TrashChange */
+export interface TrashChange {
+  readonly action: TrashChangeAction;
+  readonly ids: readonly number[];
+}
+
+const trashChangeFields: KnownFields = {
+  message: "TrashChange",
+  names: {
+    1: "Action",
+    2: "Ids",
+  },
+};
+
+export const TrashChange = {
+  create(partial: Partial<TrashChange> = {}): TrashChange {
+    return {
+      action: partial.action ?? 0,
+      ids: partial.ids ?? [],
+    };
+  },
+  encode(message: TrashChange): Uint8Array {
+    sharedWriter.begin();
+    TrashChange.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: TrashChange, writer: Writer): void {
+    if (message.ids.length > 0) {
+      const mark = writer.mark();
+      for (let i = message.ids.length - 1; i >= 0; i--) {
+        writer.uint64(message.ids[i] as number);
+      }
+      writer.lengthSince(mark);
+      writer.tag(18);
+    }
+    if (message.action !== 0) {
+      writer.int64(message.action);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): TrashChange {
+    return TrashChange.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): TrashChange {
+    let action: TrashChange["action"] = 0;
+    const ids: number[] = [];
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          action = reader.int32();
+          break;
+        case 16:
+          ids.push(reader.uint64());
+          break;
+        case 18: {
+          const outer = reader.enter();
+          while (reader.offset < reader.limit) {
+            ids.push(reader.uint64());
+          }
+          reader.leave(outer);
+          break;
+        }
+        default:
+          reader.unknown(tag, trashChangeFields);
+      }
+    }
+    return { action, ids };
   },
 };
 
@@ -4690,5 +4796,174 @@ export const Introduction = {
       }
     }
     return { directoryId, start, nonce, term, lastIndex, appliedIndex, featureLevel, dataClockMs, wallClockMs, earlierNonces, promiseMs, follows, origin, timeSource };
+  },
+};
+
+/** quoratepb.AuditEvent */
+export interface AuditEvent {
+  readonly atMs: number;
+  readonly protocol: string;
+  readonly action: string;
+  readonly subject: string;
+  readonly user: string;
+  readonly address: string;
+  readonly outcome: string;
+}
+
+const auditEventFields: KnownFields = {
+  message: "AuditEvent",
+  names: {
+    1: "AtMs",
+    2: "Protocol",
+    3: "Action",
+    4: "Subject",
+    5: "User",
+    6: "Address",
+    7: "Outcome",
+  },
+};
+
+export const AuditEvent = {
+  create(partial: Partial<AuditEvent> = {}): AuditEvent {
+    return {
+      atMs: partial.atMs ?? 0,
+      protocol: partial.protocol ?? "",
+      action: partial.action ?? "",
+      subject: partial.subject ?? "",
+      user: partial.user ?? "",
+      address: partial.address ?? "",
+      outcome: partial.outcome ?? "",
+    };
+  },
+  encode(message: AuditEvent): Uint8Array {
+    sharedWriter.begin();
+    AuditEvent.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AuditEvent, writer: Writer): void {
+    if (message.outcome.length > 0) {
+      writer.string(message.outcome);
+      writer.tag(58);
+    }
+    if (message.address.length > 0) {
+      writer.string(message.address);
+      writer.tag(50);
+    }
+    if (message.user.length > 0) {
+      writer.string(message.user);
+      writer.tag(42);
+    }
+    if (message.subject.length > 0) {
+      writer.string(message.subject);
+      writer.tag(34);
+    }
+    if (message.action.length > 0) {
+      writer.string(message.action);
+      writer.tag(26);
+    }
+    if (message.protocol.length > 0) {
+      writer.string(message.protocol);
+      writer.tag(18);
+    }
+    if (message.atMs !== 0) {
+      writer.uint64(message.atMs);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AuditEvent {
+    return AuditEvent.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AuditEvent {
+    let atMs: AuditEvent["atMs"] = 0;
+    let protocol: AuditEvent["protocol"] = "";
+    let action: AuditEvent["action"] = "";
+    let subject: AuditEvent["subject"] = "";
+    let user: AuditEvent["user"] = "";
+    let address: AuditEvent["address"] = "";
+    let outcome: AuditEvent["outcome"] = "";
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          atMs = reader.uint64();
+          break;
+        case 18:
+          protocol = reader.string();
+          break;
+        case 26:
+          action = reader.string();
+          break;
+        case 34:
+          subject = reader.string();
+          break;
+        case 42:
+          user = reader.string();
+          break;
+        case 50:
+          address = reader.string();
+          break;
+        case 58:
+          outcome = reader.string();
+          break;
+        default:
+          reader.unknown(tag, auditEventFields);
+      }
+    }
+    return { atMs, protocol, action, subject, user, address, outcome };
+  },
+};
+
+/** quoratepb.AuditEvents */
+export interface AuditEvents {
+  readonly events: readonly AuditEvent[];
+}
+
+const auditEventsFields: KnownFields = {
+  message: "AuditEvents",
+  names: {
+    1: "Events",
+  },
+};
+
+export const AuditEvents = {
+  create(partial: Partial<AuditEvents> = {}): AuditEvents {
+    return {
+      events: partial.events ?? [],
+    };
+  },
+  encode(message: AuditEvents): Uint8Array {
+    sharedWriter.begin();
+    AuditEvents.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AuditEvents, writer: Writer): void {
+    for (let i = message.events.length - 1; i >= 0; i--) {
+      const mark = writer.mark();
+      AuditEvent.encodeTo(message.events[i] as AuditEvent, writer);
+      writer.lengthSince(mark);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AuditEvents {
+    return AuditEvents.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AuditEvents {
+    const events: AuditEvent[] = [];
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10: {
+          const outer = reader.enter();
+          events.push(AuditEvent.decodeFrom(reader));
+          reader.leave(outer);
+          break;
+        }
+        default:
+          reader.unknown(tag, auditEventsFields);
+      }
+    }
+    return { events };
   },
 };

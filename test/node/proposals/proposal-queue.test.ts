@@ -36,6 +36,7 @@ beforeEach(() => {
       return outcome;
     },
     status: () => ({ ...status, conf: confOf(memberCount) }),
+    unixSeconds: () => undefined,
     isBehind: () => isBehind,
     backlogMs: () => 0,
     linearize: () => Promise.resolve(),

@@ -85,6 +85,9 @@ export class FakeNode implements NodeHandle {
   readonly tableQuota = this.#noData.tableQuota;
   readonly keyUsage = this.#noData.keyUsage;
   readonly peers = this.#noData.peers;
+  readonly trash = this.#noData.trash;
+  readonly backupSource = this.#noData.backupSource;
+  readonly audit = this.#noData.audit;
   readonly reportFault = this.#noData.reportFault;
   readonly leases: Leases = this;
   readonly members: Members = this;
@@ -310,6 +313,7 @@ export class FakeNode implements NodeHandle {
       allLeaseIds: () => this.#leaseIds(),
       members: () => this.memberList,
       alarms: () => this.alarms,
+      times: { secondOf: () => undefined, revisionAt: () => undefined },
       auth: this.auth,
       checkLease: () => this.auth.checkRoot(caller),
     };

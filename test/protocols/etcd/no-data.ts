@@ -18,6 +18,9 @@ type DataParts = Pick<
   | "tableQuota"
   | "keyUsage"
   | "peers"
+  | "trash"
+  | "backupSource"
+  | "audit"
   | "reportFault"
 >;
 
@@ -73,6 +76,9 @@ export function noDataOf(memberId: MemberId): DataParts {
       ask: refuse,
       tell: refuse,
     },
+    trash: { list: refuse, restore: refuse, discard: refuse },
+    backupSource: { copyState: refuse, readLog: refuse },
+    audit: { record: () => undefined, recent: () => Promise.resolve([]) },
     reportFault: (_operation, error) => {
       throw error;
     },

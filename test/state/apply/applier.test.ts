@@ -19,6 +19,7 @@ import {
   FeatureLevel,
   readTxn,
   RevisionBumps,
+  RevisionTimes,
 } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import { Lessor } from "../../../src/state/lease/index.ts";
@@ -52,6 +53,7 @@ function world(): { readonly store: ModelStore; readonly applier: Applier } {
     auth,
     features,
     bumps: new RevisionBumps(),
+    times: new RevisionTimes(),
   };
   return { store, applier: new Applier(parts) };
 }

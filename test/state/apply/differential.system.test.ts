@@ -11,6 +11,7 @@ import {
   encodeCommand,
   FeatureLevel,
   RevisionBumps,
+  RevisionTimes,
 } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import type { ApplyOutcome } from "../../../src/state/apply/index.ts";
@@ -40,6 +41,7 @@ class World {
       alarms: new Alarms(),
       features: new FeatureLevel(),
       bumps: new RevisionBumps(),
+      times: new RevisionTimes(),
       auth: new AuthStore(),
     });
   }

@@ -11,6 +11,7 @@ import {
   encodeOperation,
   FeatureLevel,
   RevisionBumps,
+  RevisionTimes,
   type OperationResult,
 } from "../../../src/state/apply/index.ts";
 import type { CommandKind } from "../../../src/state/apply/command.ts";
@@ -83,6 +84,7 @@ class World {
       auth: new AuthStore(),
       features: new FeatureLevel(),
       bumps: new RevisionBumps(),
+      times: new RevisionTimes(),
     };
     parts.features.raise(newestFeatureLevel);
     this.#applier = new Applier(parts, [this.#operation]);

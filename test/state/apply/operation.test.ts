@@ -8,6 +8,7 @@ import {
   encodeOperation,
   FeatureLevel,
   RevisionBumps,
+  RevisionTimes,
 } from "../../../src/state/apply/index.ts";
 import type { CommandResult, Operation } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
@@ -84,6 +85,7 @@ class World {
       auth,
       features,
       bumps: new RevisionBumps(),
+      times: new RevisionTimes(),
     };
     this.applier = new Applier(parts, operations);
   }

@@ -6,6 +6,7 @@ import {
   bumpRevision,
   RevisionBumps,
 } from "../../../src/state/apply/revision-bumps.ts";
+import { RevisionTimes } from "../../../src/state/apply/revision-times.ts";
 import { Alarms, FeatureLevel } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import { release03Level, toClusterId, toRevision } from "../../../src/base/index.ts";
@@ -31,6 +32,7 @@ function bumpedFrom(revision: number, ...clocksMs: readonly number[]): number {
     auth: new AuthStore(),
     features: new FeatureLevel(),
     bumps: new RevisionBumps(),
+    times: new RevisionTimes(),
   };
   for (const wallClockMs of clocksMs) {
     const bump = { requestedIndex: 1, keepsRevision: false, wallClockMs };

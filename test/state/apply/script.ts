@@ -32,6 +32,7 @@ import {
   FeatureLevel,
   readTxn,
   RevisionBumps,
+  RevisionTimes,
 } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import type { CommandKind, CommandResult, TxnOpResult } from "../../../src/state/apply/index.ts";
@@ -282,6 +283,7 @@ class ScriptRun {
     auth: this.#auth,
     features: new FeatureLevel(),
     bumps: new RevisionBumps(),
+    times: new RevisionTimes(),
   });
   #term = 1;
   #index = 0;

@@ -32,6 +32,7 @@ import {
   FeatureLevel,
   readTxn,
   RevisionBumps,
+  RevisionTimes,
 } from "../../../src/state/apply/index.ts";
 import type { CommandKind, CommandResult } from "../../../src/state/apply/index.ts";
 import { AuthStore } from "../../../src/state/auth/index.ts";
@@ -173,6 +174,7 @@ class ScriptRun {
     alarms: new Alarms(),
     features: new FeatureLevel(),
     bumps: new RevisionBumps(),
+    times: new RevisionTimes(),
     auth: this.#auth,
   });
   #index = 0;

@@ -74,7 +74,7 @@ it("forgets the fields of an emptied database", () => {
   set(world, "a", { x: 1000 });
   world.store.transact((transaction) => {
     const keySpace = new KeySpace(transaction, transaction);
-    keySpace.clear(0);
+    keySpace.clear([0]);
     keySpace.flush();
   });
   expect(sweepAt(world, 2000)).toEqual([]);

@@ -423,6 +423,46 @@ export class AccessKeyNotFoundError extends ClientError {
   }
 }
 
+/** `etcdserver: the trash has no such entry` */
+export class NotInTrashError extends ClientError {
+  override name = "NotInTrashError";
+  declare readonly code: "notInTrash";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.notInTrash.status, errorTable.notInTrash.text, options, "notInTrash");
+  }
+}
+
+/** `etcdserver: an entry of the trash is being restored` */
+export class RestoreInProgressError extends ClientError {
+  override name = "RestoreInProgressError";
+  declare readonly code: "restoreInProgress";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.restoreInProgress.status, errorTable.restoreInProgress.text, options, "restoreInProgress");
+  }
+}
+
+/** `etcdserver: a database of this entry is a replica` */
+export class RestoreIntoReplicaError extends ClientError {
+  override name = "RestoreIntoReplicaError";
+  declare readonly code: "restoreIntoReplica";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.restoreIntoReplica.status, errorTable.restoreIntoReplica.text, options, "restoreIntoReplica");
+  }
+}
+
+/** `etcdserver: the trash could not be changed` */
+export class TrashFaultError extends ClientError {
+  override name = "TrashFaultError";
+  declare readonly code: "trashFault";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.trashFault.status, errorTable.trashFault.text, options, "trashFault");
+  }
+}
+
 /** `etcdserver: user has too many access keys` */
 export class TooManyAccessKeysError extends ClientError {
   override name = "TooManyAccessKeysError";
@@ -747,6 +787,10 @@ export const errorClasses = {
   invalidAuthManagement: InvalidAuthManagementError,
   authOldRevision: AuthOldRevisionError,
   accessKeyNotFound: AccessKeyNotFoundError,
+  notInTrash: NotInTrashError,
+  restoreInProgress: RestoreInProgressError,
+  restoreIntoReplica: RestoreIntoReplicaError,
+  trashFault: TrashFaultError,
   tooManyAccessKeys: TooManyAccessKeysError,
   noPasswordUser: NoPasswordUserError,
   passwordTooLong: PasswordTooLongError,

@@ -10,14 +10,22 @@ import {
   type TableReport,
 } from "../../../state/tables/index.ts";
 import { commandOperation } from "./command-operation.ts";
+import { areMirrored, type MirrorMark, refusalOf } from "./mirrored.ts";
 
-export const catalogChange: Operation<CatalogCommand, TableReport | TableError> = commandOperation({
-  number: 4,
-  name: "DynamoDB catalog",
-  kinds: catalogCommandKinds,
-  apply: applyCatalogCommand,
-  authorize(caller, { kind, name }) {
-    const { key, rangeEnd } = tableKeyRange(name);
-    return kind === "activateTable" ? caller.read(key, rangeEnd) : caller.write(key, rangeEnd);
-  },
-});
+export const catalogChange: Operation<CatalogCommand & MirrorMark, TableReport | TableError> =
+  commandOperation({
+    number: 4,
+    name: "DynamoDB catalog",
+    kinds: catalogCommandKinds,
+    apply(transaction, command, now, user) {
+      const refusal = refusalOf(command, areMirrored(transaction));
+      if (refusal !== undefined && command.kind !== "activateTable") {
+        throw refusal;
+      }
+      return applyCatalogCommand(transaction, command, now, user);
+    },
+    authorize(caller, { kind, name }) {
+      const { key, rangeEnd } = tableKeyRange(name);
+      return kind === "activateTable" ? caller.read(key, rangeEnd) : caller.write(key, rangeEnd);
+    },
+  });

@@ -10,7 +10,12 @@ interface Commands<Command, Value>
   extends Pick<Operation<Command>, "number" | "name" | "authorize"> {
   readonly kinds: readonly string[];
   /** Throws TableError. */
-  readonly apply: (transaction: TableTransaction, command: Command, now: Now) => Value;
+  readonly apply: (
+    transaction: TableTransaction,
+    command: Command,
+    now: Now,
+    user: string,
+  ) => Value;
 }
 
 /** A command that is not known here must stop this member, as others execute it. */
@@ -39,11 +44,11 @@ export function commandOperation<Command, Value>({
       decode: (bytes) => decode(bytes, kinds) as Command,
     },
     stoppedBy: (alarm) => alarm === "corrupt",
-    execute(transaction, command, parts, { clockAgeMs }) {
+    execute(transaction, command, parts, { clockAgeMs, user = "" }) {
       const clock = readClock(transaction);
       const clockMs = clock.clockMs + clockAgeMs;
       try {
-        return apply(transaction, command, { clockMs, unixMs: toUnixMs(clock, clockMs) });
+        return apply(transaction, command, { clockMs, unixMs: toUnixMs(clock, clockMs) }, user);
       } catch (error) {
         if (!(error instanceof TableError)) {
           throw error;

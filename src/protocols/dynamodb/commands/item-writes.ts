@@ -15,6 +15,7 @@ import {
   usesStoredValues,
   WriteExecutor,
 } from "../../../state/tables/index.ts";
+import { areMirrored, type MirrorMark, refusalOf } from "./mirrored.ts";
 
 type Denial = ReturnType<PermissionChecker["read"]>;
 
@@ -64,7 +65,7 @@ function outcomeOf(failure: Failure): WriteOutcome {
     : new TableError("InternalServerError", "Internal server error");
 }
 
-export const itemWrites: Operation<readonly ItemWrite[], readonly WriteOutcome[]> = {
+export const itemWrites: Operation<readonly (ItemWrite & MirrorMark)[], readonly WriteOutcome[]> = {
   number: 3,
   name: "DynamoDB items",
   sizeBytesMax: entryBytesMax,
@@ -75,7 +76,12 @@ export const itemWrites: Operation<readonly ItemWrite[], readonly WriteOutcome[]
     const clock = readClock(transaction);
     const clockMs = clock.clockMs + clockAgeMs;
     const executor = new WriteExecutor(transaction, { clockMs, unixMs: toUnixMs(clock, clockMs) });
+    const isMirrored = areMirrored(transaction);
     const outcomes = writes.map((write) => {
+      const refusal = refusalOf(write, isMirrored);
+      if (refusal !== undefined) {
+        return refusal;
+      }
       const failure = parts.isVeryLong ? "postponed" : parts.begin();
       return failure === undefined ? executor.execute(write) : outcomeOf(failure);
     });

@@ -12,6 +12,7 @@ import { targetHeader, targetOf } from "../auth/signature.ts";
 import type { Handler, Reply } from "../context.ts";
 import type { DynamoDbExecutor } from "../executor.ts";
 import { operationsByTarget } from "../operations/index.ts";
+import { auditOperation } from "./audited-operations.ts";
 import { parseInput } from "./json-input.ts";
 import { OperationMetrics, success } from "./operation-metrics.ts";
 import {
@@ -55,12 +56,14 @@ function andThen<T, U>(value: Eventually<T>, next: (value: T) => Eventually<U>):
 
 export class DynamoDbService {
   readonly #executor: DynamoDbExecutor;
+  readonly #ofMirror: DynamoDbExecutor;
   readonly #admission: Admission;
   readonly #metrics: OperationMetrics;
   readonly #byTarget = new Map<string, ApiOperation>();
 
   constructor(executor: DynamoDbExecutor, admission: Admission, registry: MetricsRegistry) {
     this.#executor = executor;
+    this.#ofMirror = executor.forMirror();
     this.#admission = admission;
     this.#metrics = new OperationMetrics(registry, admission.slow);
     for (const [service, handlers] of Object.entries(operationsByTarget)) {
@@ -83,6 +86,7 @@ export class DynamoDbService {
         return refuse(noMemoryForReply);
       }
       this.#metrics.ended(name, outcome, clock.monotonicMs() - startedMs);
+      auditOperation(handle.audit, attempt, request.peer.address, outcome);
       return reply;
     };
     const refuse = (refusal: Refusal): HttpReply => end(errorReply(refusal), refusal.type);
@@ -104,7 +108,7 @@ export class DynamoDbService {
 
   #execute(
     { handler }: ApiOperation,
-    { body, authority }: HttpRequest,
+    request: HttpRequest,
     { caller, region }: Identity,
     attempt: Attempt,
   ): Eventually<Reply> {
@@ -113,7 +117,10 @@ export class DynamoDbService {
       throw new QuorateError("diskStalled");
     }
     attempt.user = caller.user;
-    const context = { executor: this.#executor, handle, clock, caller, region, authority };
+    const { body, authority } = request;
+    const executor =
+      request.header("x-quorate-mirror") === undefined ? this.#executor : this.#ofMirror;
+    const context = { executor, handle, clock, caller, region, authority };
     return andThen(parseInput(body), (input) => {
       attempt.input = input;
       return handle.features.level >= release03Level

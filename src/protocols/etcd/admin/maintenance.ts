@@ -40,11 +40,10 @@ import {
   StatusResponse,
 } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
-import { backupsMax, snapshot } from "./snapshot.ts";
-import { CallLimiter } from "./call-limiter.ts";
+import { sendBackup, sendSnapshot } from "./snapshot.ts";
+import type { CallLimiter } from "./call-limiter.ts";
 
-export function maintenanceService(api: ApiContext): Service {
-  const snapshotLimiter = new CallLimiter(backupsMax);
+export function maintenanceService(api: ApiContext, backups: CallLimiter): Service {
   return {
     name: "etcdserverpb.Maintenance",
     methods: {
@@ -54,7 +53,7 @@ export function maintenanceService(api: ApiContext): Service {
       HashKV: { kind: "unary", handle: (bytes) => hashKv(api, bytes) },
       Defragment: { kind: "unary", handle: (bytes) => defragment(api, bytes) },
       Downgrade: { kind: "unary", handle: (bytes) => downgrade(api, bytes) },
-      Snapshot: { kind: "stream", handle: (call) => snapshot(api, snapshotLimiter, call) },
+      Snapshot: { kind: "stream", handle: (call) => sendBackup(api, backups, call, sendSnapshot) },
       MoveLeader: { kind: "unary", handle: (bytes) => moveLeader(api, bytes) },
     },
   };

@@ -23,7 +23,12 @@ const readBytes = 16 * blobBytes;
 /** @limit all: Backups that a member makes at once. Further ones wait. */
 export const backupsMax = 4;
 
-export function snapshot(api: ApiContext, limiter: CallLimiter, call: StreamCall): Promise<void> {
+export function sendBackup(
+  api: ApiContext,
+  limiter: CallLimiter,
+  call: StreamCall,
+  send: typeof sendSnapshot,
+): Promise<void> {
   return onRequest(call, (bytes) =>
     limiter
       .run(call, () => send(api, call, bytes))
@@ -34,7 +39,11 @@ export function snapshot(api: ApiContext, limiter: CallLimiter, call: StreamCall
   );
 }
 
-async function send(api: ApiContext, call: StreamCall, bytes: Uint8Array): Promise<void> {
+export async function sendSnapshot(
+  api: ApiContext,
+  call: StreamCall,
+  bytes: Uint8Array,
+): Promise<void> {
   SnapshotRequest.decode(bytes);
   const startedMs = api.clock.monotonicMs();
   await catchUp(api, call);
@@ -71,6 +80,16 @@ async function catchUp({ handle, logger }: ApiContext, call: StreamCall): Promis
   logger.warn({}, "a snapshot is requested without a quorum, and may lack the latest writes");
 }
 
+/** Resolves when the client can take more, or has gone. */
+export async function writeInPace(call: StreamCall, message: Uint8Array): Promise<void> {
+  if (!call.write(message)) {
+    await new Promise<void>((resolve) => {
+      call.onDrain(resolve);
+      call.onCancel(resolve);
+    });
+  }
+}
+
 async function sendFile(api: ApiContext, call: StreamCall, backup: Backup): Promise<void> {
   const { sizeBytes } = backup;
   const hash = createHash("sha256");
@@ -82,12 +101,7 @@ async function sendFile(api: ApiContext, call: StreamCall, backup: Backup): Prom
       blob,
       version: api.options.storageVersion,
     });
-    if (!call.write(message)) {
-      await new Promise<void>((resolve) => {
-        call.onDrain(resolve);
-        call.onCancel(resolve);
-      });
-    }
+    await writeInPace(call, message);
   };
   for (let at = 0; at < sizeBytes && !call.cancelled; at += readBytes) {
     const chunk = await backup.read(at, Math.min(readBytes, sizeBytes - at));

@@ -22,6 +22,8 @@ export class InterceptedStream implements StreamCall {
   #isHalfClosed = false;
   #isAborted = false;
   #isOver = false;
+  /** How the server has ended it; undefined before that, and if the client has. */
+  ending: { readonly error: RpcError | undefined } | undefined;
 
   constructor(call: StreamCall, counters: MessageCounters) {
     this.#call = call;
@@ -127,12 +129,14 @@ export class InterceptedStream implements StreamCall {
     this.#call.resume();
   }
   end(error?: RpcError): void {
+    this.ending ??= { error };
     this.#finish();
     this.#call.end(error);
   }
 
   /** Ends the call with `error`; to its service it looks as if the client had gone. */
   abort(error: RpcError): void {
+    this.ending ??= { error };
     this.#isAborted = true;
     this.#call.end(error);
     this.#cancel();

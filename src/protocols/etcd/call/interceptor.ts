@@ -10,7 +10,7 @@
 // Permissions on keys are checked where the keys are read or written. If this member's state may be
 // too old to judge the caller, the call first waits until it is current.
 
-import { type Caller, noMember, permit, QuorateError } from "../../../base/index.ts";
+import { type Caller, grpcStatus, noMember, permit, QuorateError } from "../../../base/index.ts";
 import type {
   CallContext,
   MethodHandler,
@@ -18,7 +18,9 @@ import type {
   StreamHandler,
   UnaryHandler,
 } from "../../../net/http2/index.ts";
+import { RpcError } from "../../../net/http2/index.ts";
 import { RangeRequest } from "../../../wire/index.ts";
+import { AuditedCall, auditedCalls } from "./audited-calls.ts";
 import { type ApiContext, clientOf } from "./context.ts";
 import { toRpcError } from "./errors.ts";
 import { InterceptedStream } from "./intercepted-stream.ts";
@@ -52,7 +54,11 @@ export class Interceptor {
   guard(rpc: Rpc, handler: MethodHandler): MethodHandler {
     const isLongLived = isEndless(rpc) || waitsForOthers(rpc.method);
     return handler.kind === "unary"
-      ? { kind: "unary", isLongLived, handle: this.#guardUnary(rpc, handler.handle) }
+      ? {
+          kind: "unary",
+          isLongLived,
+          handle: this.#audited(rpc, this.#guardUnary(rpc, handler.handle)),
+        }
       : { kind: "stream", isLongLived, handle: this.#guardStream(rpc, handler.handle) };
   }
 
@@ -62,6 +68,19 @@ export class Interceptor {
     for (const stream of this.#endless) {
       stream.abort(error);
     }
+  }
+
+  /** Also what is refused. */
+  #audited({ method }: Rpc, handle: UnaryHandler): UnaryHandler {
+    const subjectOf = auditedCalls[method];
+    if (subjectOf === undefined) {
+      return handle;
+    }
+    return (request, call) => {
+      const subject = subjectOf(request);
+      const serve = () => handle(request, call);
+      return subject === undefined ? serve() : new AuditedCall(this.#api, call).run(subject, serve);
+    };
   }
 
   #guardUnary(rpc: Rpc, written: UnaryHandler): UnaryHandler {
@@ -163,6 +182,11 @@ export class Interceptor {
     return (call) => {
       started.inc();
       const stream = new InterceptedStream(call, messages);
+      if (auditedCalls[rpc.method] !== undefined) {
+        const audited = new AuditedCall(this.#api, call);
+        const cancelled = new RpcError(grpcStatus.cancelled, "cancelled");
+        stream.onOver(() => audited.record("", stream.ending ? stream.ending.error : cancelled));
+      }
       if (isEndless(rpc) && !stream.cancelled) {
         this.#endless.add(stream);
         stream.onOver(() => this.#endless.delete(stream));

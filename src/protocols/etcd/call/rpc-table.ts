@@ -41,6 +41,7 @@ const cluster = "etcdserverpb.Cluster";
 const maintenance = "etcdserverpb.Maintenance";
 const auth = "etcdserverpb.Auth";
 const accessKeys = "quoratepb.AccessKeys";
+const recovery = "quoratepb.Recovery";
 const election = "v3electionpb.Election";
 const lock = "v3lockpb.Lock";
 const health = "grpc.health.v1.Health";
@@ -93,6 +94,12 @@ export const rpcTable: readonly Rpc[] = [
   rpc(accessKeys, "AccessKeyCreate", "root"),
   rpc(accessKeys, "AccessKeyList", "root"),
   rpc(accessKeys, "AccessKeyDelete", "root"),
+  rpc(recovery, "TrashList", "root"),
+  rpc(recovery, "TrashRestore", "root"),
+  rpc(recovery, "TrashDelete", "root"),
+  rpc(recovery, "RevisionTimes", "login"),
+  rpc(recovery, "StateCopy", "root", { kind: "serverStream" }),
+  rpc(recovery, "LogRead", "root"),
   rpc(election, "Campaign", "recipe"),
   rpc(election, "Proclaim", "recipe"),
   rpc(election, "Leader", "recipe"),

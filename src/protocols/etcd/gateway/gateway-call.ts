@@ -124,6 +124,7 @@ type Repeat = readonly [handle: UnaryHandler, request: Uint8Array];
 
 /** The call context that a service gets for a JSON request. */
 export class GatewayCall implements CallContext {
+  readonly isJson = true;
   readonly path: string;
   readonly deadlineMs: number | undefined;
   readonly #request: HttpRequest;

@@ -5,6 +5,7 @@ const lease = "etcdserverpb.Lease";
 const cluster = "etcdserverpb.Cluster";
 const maintenance = "etcdserverpb.Maintenance";
 const auth = "etcdserverpb.Auth";
+const recovery = "quoratepb.Recovery";
 const lock = "v3lockpb.Lock";
 const election = "v3electionpb.Election";
 
@@ -53,6 +54,8 @@ export const gatewayRoutes: Readonly<Record<string, readonly [service: string, m
   "auth/role/delete": [auth, "RoleDelete"],
   "auth/role/grant": [auth, "RoleGrantPermission"],
   "auth/role/revoke": [auth, "RoleRevokePermission"],
+  "trash/list": [recovery, "TrashList"],
+  "trash/restore": [recovery, "TrashRestore"],
   "lock/lock": [lock, "Lock"],
   "lock/unlock": [lock, "Unlock"],
   "election/campaign": [election, "Campaign"],

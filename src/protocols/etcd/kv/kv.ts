@@ -24,6 +24,7 @@ import {
   RangeRequest,
   TxnRequest,
 } from "../../../wire/index.ts";
+import { AuditedCall, deletedRanges, deletesRange, rangeText } from "../call/audited-calls.ts";
 import type { ApiContext } from "../call/context.ts";
 import { isOvertaken, isUnfinished, continueRange, readSelected } from "../range/large-range.ts";
 import { largeWriteBytesMin, LargeWrites } from "./large-writes.ts";
@@ -187,8 +188,19 @@ class Kv {
     return putReply(this.#api.headerField(revision), previous);
   };
 
-  async deleteRange(bytes: Uint8Array, call: CallContext): Promise<ReplyBytes> {
+  deleteRange(bytes: Uint8Array, call: CallContext): Promise<ReplyBytes> {
     const request = DeleteRangeRequest.decode(bytes);
+    const run = (): Promise<ReplyBytes> => this.#deleteRange(request, bytes, call);
+    return request.rangeEnd.length === 0
+      ? run()
+      : new AuditedCall(this.#api, call).run(rangeText(request), run);
+  }
+
+  async #deleteRange(
+    request: DeleteRangeRequest,
+    bytes: Uint8Array,
+    call: CallContext,
+  ): Promise<ReplyBytes> {
     checkDeleteRange(request);
     const { handle } = this.#api;
     const caller = this.#api.callerOf(call);
@@ -261,6 +273,9 @@ class Kv {
     const proposed = hasTimedPut(request)
       ? this.#timed.txn(request, caller)
       : this.#api.handle.propose("txn", bytes, caller);
+    if (deletesRange(request)) {
+      void this.#auditTxn(request, proposed, new AuditedCall(this.#api, call));
+    }
     return proposed.then((result) => {
       const txn = expectKind(result, "txn");
       if (hasOnlyRead(txn)) {
@@ -268,6 +283,21 @@ class Kv {
       }
       return txnReply(this.#api.headerField(txn.revision), txn);
     });
+  }
+
+  async #auditTxn(
+    request: TxnRequest,
+    proposed: Promise<CommandResult>,
+    audited: AuditedCall,
+  ): Promise<void> {
+    try {
+      const deleted = deletedRanges(request, expectKind(await proposed, "txn"));
+      if (deleted.length > 0) {
+        audited.record(deleted.map(rangeText).join(" "));
+      }
+    } catch (error) {
+      audited.record(deletedRanges(request).map(rangeText).join(" "), error);
+    }
   }
 
   #readTxn(

@@ -73,15 +73,17 @@ export function read(
   );
 }
 
+/** `flushedBy` is the user whom the trash names. Without one, as in release 0.2, there is none. */
 export function execute(
   keySpace: KeySpace,
   command: MemcachedCommand,
   nowMs: number,
   casOffset: number,
+  flushedBy?: string,
 ): Result {
   const { action } = command;
   if (action === FLUSH) {
-    return flush(keySpace, command, nowMs);
+    return flush(keySpace, command, nowMs, flushedBy);
   }
   if (action === GET) {
     return fetch(keySpace, command, nowMs, casOffset);
@@ -89,12 +91,18 @@ export function execute(
   return new Change(keySpace, command, nowMs, casOffset).run();
 }
 
-function flush(keySpace: KeySpace, { expirySeconds }: MemcachedCommand, nowMs: number): Result {
+function flush(
+  keySpace: KeySpace,
+  { expirySeconds }: MemcachedCommand,
+  nowMs: number,
+  user: string | undefined,
+): Result {
+  const deletion = user === undefined ? undefined : { command: "flush_all", user, clockMs: nowMs };
   const atMs = deadlineOf(keySpace, expirySeconds, nowMs);
   if (atMs > nowMs) {
-    keySpace.clearLater(commonDatabase, atMs);
+    keySpace.clearLater(commonDatabase, atMs, deletion);
   } else {
-    keySpace.clear(commonDatabase);
+    keySpace.clear([commonDatabase], deletion);
   }
   return "done";
 }

@@ -34,7 +34,9 @@ export const memcachedTransaction: Operation<MemcachedTransaction, readonly Answ
     }
     return undefined;
   },
-  execute(transaction, { commands }, parts, { clockAgeMs, casOffset = 0, featureLevel }) {
+  execute(transaction, { commands }, parts, context) {
+    const { clockAgeMs, casOffset = 0, featureLevel, user = "" } = context;
+    const flushedBy = featureLevel >= release03Level ? user : undefined;
     const keySpace = new KeySpace(transaction, transaction);
     const replica = featureLevel >= release03Level ? readReplica(transaction) : undefined;
     if (replica && hasDatabase(replica, commonDatabase) && !keySpace.takeOver(replica)) {
@@ -42,7 +44,9 @@ export const memcachedTransaction: Operation<MemcachedTransaction, readonly Answ
     }
     const nowMs = keySpace.clockMs + clockAgeMs;
     const results = commands.map((command) =>
-      parts.begin() === undefined ? execute(keySpace, command, nowMs, casOffset) : internalError,
+      parts.begin() === undefined
+        ? execute(keySpace, command, nowMs, casOffset, flushedBy)
+        : internalError,
     );
     parts.end();
     keySpace.flush();

@@ -64,6 +64,11 @@ export class ClientAccess extends ConnectedClient {
     return this.aclLogin?.user ?? (isKnown ? this.caller.user : defaultUser);
   }
 
+  /** Empty for a client that has not logged in. */
+  get auditedUser(): string {
+    return this.aclLogin?.user ?? (this.#node.auth.enabled && this.isLoggedIn ? this.user : "");
+  }
+
   /** For a command that changes the member or shows other clients: everybody may without users. */
   mayAdminister(command: CommandSpec, args: readonly Uint8Array[]): boolean {
     const { auth } = this.#node;

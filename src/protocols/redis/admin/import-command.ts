@@ -2,7 +2,7 @@
 // of another server (docs/decisions/replicas.md).
 
 import { DecodeError, isUnavailable } from "../../../base/index.ts";
-import { commonDatabase, hasDatabase } from "../../../state/keyspace/index.ts";
+import { commonDatabase } from "../../../state/keyspace/index.ts";
 import { type RedisCommand, RedisTransaction } from "../../../wire/index.ts";
 import { type Args, optionOf, parseCount, syntaxError } from "../commands/arguments/arguments.ts";
 import { commands } from "../commands/index.ts";
@@ -81,7 +81,7 @@ export const importCommands: readonly SessionCommand[] = [
           if (owner.length === 0 || options.some((option) => optionOf(option) !== "FORCE")) {
             throw new ErrorReply(syntaxError);
           }
-          if (hasDatabase({ databases: parseCount(bits) }, commonDatabase)) {
+          if (parseCount(bits) >= 2 ** commonDatabase) {
             refuseAclUser(session);
           }
           return log(session, parts, "replicaclaim", args);

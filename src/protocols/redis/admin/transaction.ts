@@ -207,6 +207,9 @@ async function execute(session: Session, parts: Parts): Promise<Answer> {
       blocked.signalReady(onData);
       replies = await running;
     }
+  } catch (error) {
+    onData.forEach((command) => recorder.audit(session, command, errorReplyOf(error)));
+    throw error;
   } finally {
     watched.clear();
     // Nothing was done, so SELECT was not either.

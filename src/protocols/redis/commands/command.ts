@@ -5,8 +5,9 @@
 // To add a command, give it an entry in the `defineCommands` of its family, with the `featureLevel`
 // of the coming release, and a test.
 
+import { release03Level } from "../../../base/index.ts";
 import type { PermissionChecker } from "../../../node/handle.ts";
-import type { Database, KeySpace, Visit, Work } from "../../../state/keyspace/index.ts";
+import type { Database, Deletion, KeySpace, Visit, Work } from "../../../state/keyspace/index.ts";
 import type { KeyRange } from "../../../state/mvcc/contract.ts";
 import type { RedisMessage } from "../../../wire/index.ts";
 import type { ErrorReply } from "../resp/reply.ts";
@@ -62,6 +63,8 @@ export interface CommandContext {
    * once the command has succeeded, for each key and event as Redis does.
    */
   readonly notify: Notify;
+  /** Of the caller of a write; empty without authentication. */
+  readonly user: string;
   /** Whether a script has called the command. */
   readonly isInScript: boolean;
   /** Whether a master of Redis has executed it before, and passed it on (replica.ts). */
@@ -309,6 +312,12 @@ export function defineContainer(
 
 export function isWrite(command: Command, args: Args): boolean {
   return command.flags.includes("write") && command.writes?.(args) !== false;
+}
+
+/** What the trash tells of a flush. Release 0.2 has no trash. */
+export function deletionBy(context: CommandContext, command: string): Deletion | undefined {
+  const { featureLevel, user, nowMs } = context;
+  return featureLevel < release03Level ? undefined : { command, user, clockMs: nowMs };
 }
 
 /** For `cost`: the count that a pop has behind its key. */

@@ -17,7 +17,13 @@ import {
 } from "../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { type Args, parseCount } from "./arguments/arguments.ts";
-import { type Command, type CommandContext, defineCommands, isWrite } from "./command.ts";
+import {
+  type Command,
+  type CommandContext,
+  defineCommands,
+  deletionBy,
+  isWrite,
+} from "./command.ts";
 import { AbortingError } from "./limits.ts";
 import { databaseOfRange, rangesOf } from "./permissions/roles.ts";
 
@@ -101,11 +107,12 @@ export function abortStep({ name }: Command, { message }: ErrorReply): never {
 }
 
 /** Memcached's items: none stands for all, and a key alone is deleted. */
-function writeItem({ keySpace }: CommandContext, [key, value, ...rest]: Args): Reply {
+function writeItem(context: CommandContext, [key, value, ...rest]: Args): Reply {
+  const { keySpace } = context;
   const database = keySpace.database(commonDatabase);
   const [flags = 0, unixMs = 0, isStale] = rest.map((word) => parseCount(word));
   if (key === undefined) {
-    keySpace.clear(commonDatabase);
+    keySpace.clear([commonDatabase], deletionBy(context, "flush_all"));
   } else if (value === undefined) {
     database.delete(key);
   } else {

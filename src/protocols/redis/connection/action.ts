@@ -14,6 +14,8 @@ export class Action {
   readonly execute: () => Answer | Promise<Answer>;
   /** For statistics and SLOWLOG. */
   readonly sent: Omit<SentCommand, "name">;
+  /** For the audit trail, if it is not executed. */
+  refusedArgs: SentCommand["args"] = [];
 
   constructor(
     spec: CommandSpec | undefined,
@@ -56,6 +58,7 @@ export function recordAction(
   const isQueued = action instanceof Queuing;
   if (action instanceof Refusal || (isQueued && answer instanceof ErrorReply)) {
     recorder.refused(session, name, answer);
+    recorder.audit(session, { name: name ?? "", args: action.refusedArgs }, answer);
   } else if (name !== undefined && !isQueued) {
     const { args, typedName } = sent;
     recorder.answered(session, { name, args, typedName }, answer, elapsedMs);

@@ -97,6 +97,9 @@ export class BatchAnswers {
     const replies = Array.from({ length: count }, (_, index) => replyOf(at + index));
     let reply = abortOf(replies) ?? replyOf(at);
     if (hasFailed || reply instanceof AbortedTransaction) {
+      for (const command of this.#batch.commands.slice(at, at + count)) {
+        recorder.audit(session, command, reply);
+      }
       this.#answered += count;
     } else {
       reply = this.#batch.commands.slice(at, at + count).map(({ name }) => {

@@ -41,7 +41,9 @@ export function dispatch(
   const refusal =
     entry === undefined ? unknown(request) : refusalOf(session, entry, request, context);
   if (refusal !== undefined || entry === undefined) {
-    return refuse(session, request, entry?.spec, refusal);
+    const refused = refuse(session, request, entry?.spec, refusal);
+    refused.refusedArgs = request.args;
+    return refused;
   }
   const { spec, onData, onSession, interceptor } = entry;
   const { name, traits } = spec;

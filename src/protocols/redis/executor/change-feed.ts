@@ -35,17 +35,22 @@ function eventsOfEvicted(evicted: readonly EvictedKey[]): KeyEvent[] {
     .map((key) => ({ eventClass: "e", event: "evicted", ...key }));
 }
 
+/** Any key may have appeared or changed. */
+const restored = { eventClass: "-", event: "restore", key: emptyBytes, databaseIndex: 0 } as const;
+
 /** A gap in the feed: any key may have changed, and messages may have been published. */
 export function unknownChanges(): Changes {
-  const event = { eventClass: "-", event: "restore", key: emptyBytes, databaseIndex: 0 } as const;
   const discarded = Array.from({ length: databasesMax }, (_, index) => discardOf(index, anyHash));
-  return { events: [event], messages: [], discarded, isGap: true };
+  return { events: [restored], messages: [], discarded, isGap: true };
 }
 
 /** Undefined if the result concerns no Redis client. */
 function changesIn(result: DataResult): Changes | undefined {
   if (result.kind === "dataReplaced") {
     return unknownChanges();
+  }
+  if (result.kind === "trash") {
+    return result.hasRestoredKeys ? { events: [restored], messages: [] } : undefined;
   }
   if (result.kind === "dataMaintenance") {
     const events = [...result.expired.flatMap(eventsOfExpired), ...eventsOfEvicted(result.evicted)];

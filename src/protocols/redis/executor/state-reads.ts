@@ -218,7 +218,7 @@ export function runAll(
     }
     execution.uses.touches = touches !== false;
     replies.push(execution.hasTime ? execution.run(databaseIndex, name, args) : exhausted);
-    execution.calledByScripts?.reads.end(at);
+    execution.calledByScripts?.endCommand(at);
     onExecuted?.(at, undefined, at, execution.calledByScripts);
   }
   return replies;

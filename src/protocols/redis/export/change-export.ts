@@ -212,12 +212,14 @@ function* read<T>(body: (reader: DataReader) => T): ReadSteps<T> {
   return result as T;
 }
 
-/** For each database; undefined for one that was emptied or swapped, and so has other records. */
+/** For each database; undefined for one that was emptied, swapped or restored, and so has other records. */
 function headRangesOf(pinned: PinnedReader, older?: PinnedReader): (Range | undefined)[] {
   const [now, before] = [new KeySpace(pinned), older && new KeySpace(older)];
   return Array.from({ length: functionDatabase + 1 }, (_, index) => {
     const database = now.database(index);
-    return database.space === before?.database(index).space ? database.headRange : undefined;
+    const earlier = before?.database(index);
+    const isInPlace = database.space === earlier?.space && !database.merge && !earlier.merge;
+    return isInPlace ? database.headRange : undefined;
   });
 }
 

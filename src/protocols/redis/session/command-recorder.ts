@@ -1,9 +1,10 @@
-// Records each command for /metrics, INFO, SLOWLOG, LATENCY and ACL LOG.
+// Records each command for /metrics, INFO, SLOWLOG, LATENCY, ACL LOG and the audit trail.
 
 import type { Clock } from "../../../base/index.ts";
+import type { Audit } from "../../../node/handle.ts";
 import type { MissingPermission } from "../commands/permissions/denial.ts";
 import { commands } from "../commands/index.ts";
-import type { CalledCommands } from "../commands/scripts/called-commands.ts";
+import type { CalledCommands, CallRecord } from "../commands/scripts/called-commands.ts";
 import { calledCommand, type CommandSpec, shownArguments } from "../commands/spec.ts";
 import type { OnExecuted } from "../executor/contract.ts";
 import { ErrorReply } from "../resp/reply.ts";
@@ -11,6 +12,7 @@ import type { CommandMetrics } from "../statistics/command-metrics.ts";
 import type { LatencyMonitor } from "../statistics/latency-monitor.ts";
 import type { SlowLog } from "../statistics/slow-log.ts";
 import type { Statistics } from "../statistics/statistics.ts";
+import { auditCommand } from "./audited-commands.ts";
 import type { Monitors } from "./monitors.ts";
 import type { Outage } from "./outage.ts";
 import type { Session } from "./session.ts";
@@ -30,6 +32,7 @@ export interface DenialListener {
 
 interface Parts {
   readonly clock: Pick<Clock, "wallMs">;
+  readonly audit: Audit;
   readonly specs: ReadonlyMap<string, CommandSpec>;
   readonly metrics: CommandMetrics;
   readonly statistics: Statistics;
@@ -44,12 +47,15 @@ interface Parts {
 export class ScriptCalls {
   /** By the position of the command; a read may run several times. */
   readonly called = new Map<number, CalledCommands | undefined>();
+  /** What these scripts have called of the commands that empty or swap databases. */
+  readonly wholesale: CallRecord[] = [];
 
   /** Wraps `next`. */
   observe(next: OnExecuted | undefined): OnExecuted {
     return (at, changes, index, called) => {
       if (called !== undefined || this.called.has(at)) {
         this.called.set(at, called);
+        this.wholesale.push(...(called?.wholesaleOf(index) ?? []));
       }
       next?.(at, changes, index, called);
     };
@@ -81,6 +87,7 @@ export class CommandRecorder {
   ): void {
     const { name } = sent;
     const { metrics, statistics, slowLog, latency, denials, outage } = this.#parts;
+    this.audit(session, sent, answer);
     metrics.ended(name, answer, elapsedMs, count);
     statistics.byCommand.ended(countedNameOf(session, sent), answer, elapsedMs, count);
     if (answer instanceof ErrorReply) {
@@ -91,6 +98,11 @@ export class CommandRecorder {
     if (slowLog.wants(name, elapsedMs * 1_000) || latency.wants(elapsedMs)) {
       this.#recordSlow(session, sent, elapsedMs);
     }
+  }
+
+  /** `answered` does this too. It is for commands that are refused, or whose transaction fails. */
+  audit(session: Session, sent: SentCommand, answer: unknown): void {
+    auditCommand(this.#parts.audit, session, sent, answer);
   }
 
   /** It was not executed. `name` is undefined for an unknown command. */
@@ -108,6 +120,7 @@ export class CommandRecorder {
 
   calledByScripts(session: Session, calls: ScriptCalls): void {
     const { denials, statistics, monitors } = this.#parts;
+    calls.wholesale.splice(0).forEach((call) => this.audit(session, call, "OK"));
     for (const called of calls.called.values()) {
       // Commands of several clients may have shared an entry of the log.
       if (called === undefined || called.isRecorded) {

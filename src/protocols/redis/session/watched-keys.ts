@@ -88,7 +88,7 @@ export class MissingKeys {
         const name = nameOf(databaseIndex, key);
         this.#clients.get(name)?.forEach((client) => client.created(name));
       } else if (eventClass === "-" && event === "restore") {
-        // The member installed a snapshot, and missed the changes in it.
+        // By a snapshot or from the trash, without events of their own.
         this.#clients.forEach((clients, name) => clients.forEach((client) => client.created(name)));
       }
     }

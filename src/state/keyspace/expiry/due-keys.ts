@@ -3,7 +3,7 @@
 
 import type { CollectionStore } from "../collections/collection.ts";
 import { checkDeadline } from "./expiry-horizon.ts";
-import { deadlineRange, hashOfHead, parseDeadline, spaceOfHead } from "../records.ts";
+import { deadlineRange, hashOfHead, parseDeadline } from "../records.ts";
 
 const dueKeysMax = 1000;
 
@@ -20,10 +20,14 @@ export function dueHashes(store: CollectionStore, expiredMs: number): Set<number
 }
 
 /** Of very many it counts the first ones. Throws ClockBehind. */
-export function expiredCount(store: CollectionStore, expiredMs: number, space: number): number {
+export function expiredCount(
+  store: CollectionStore,
+  expiredMs: number,
+  isOwn: (head: Uint8Array) => boolean,
+): number {
   const due = dueKeys(store, expiredMs);
   store.work.read(due.length, 0);
-  const own = due.filter(({ head }) => spaceOfHead(head) === space);
+  const own = due.filter(({ head }) => isOwn(head));
   const latestMs = own.at(-1)?.deadlineMs ?? 0;
   checkDeadline(latestMs > expiredMs ? latestMs : 0, store.horizon);
   return own.length;

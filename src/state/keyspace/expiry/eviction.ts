@@ -17,7 +17,6 @@ import {
   isHead,
   nameOfHead,
   parseDeadline,
-  spaceOfHead,
 } from "../records.ts";
 import { removedBytesMax } from "./removal-budget.ts";
 
@@ -134,7 +133,7 @@ function headsOf(deadlines: readonly Uint8Array[]): Uint8Array[] {
 
 /** Neither scripts nor functions, nor what was deleted with its database. */
 function isOfClients(keySpace: KeySpace, head: Uint8Array): boolean {
-  const index = keySpace.indexOf(spaceOfHead(head));
+  const index = keySpace.indexOf(head);
   return index !== undefined && index <= commonDatabase;
 }
 
@@ -202,7 +201,7 @@ export function evict(
   // A command that a faulty member has forwarded may name anything.
   for (const head of heads.filter(isHead)) {
     const changed = reader.revisionOf(head);
-    const databaseIndex = keySpace.indexOf(spaceOfHead(head));
+    const databaseIndex = keySpace.indexOf(head);
     if (changed !== 0 && changed <= revision && databaseIndex !== undefined) {
       removeKey(reader, writer, head);
       keySpace.discard(databaseIndex, hashOfHead(head));

@@ -2,6 +2,7 @@
 // left behind. Each call does a bounded amount of work.
 
 import { AssertionError, readU64 } from "../../../base/index.ts";
+import type { CollectionStore } from "../collections/collection.ts";
 import type { DataReader, DataWriter } from "../data-store.ts";
 import { KeyEntry } from "../key-entry.ts";
 import { roundingMs, type KeySpace } from "../key-space.ts";
@@ -10,17 +11,17 @@ import {
   deadlineRange,
   droppedRange,
   elementBound,
+  emptiedKey,
   emptiedRange,
   fieldDeadlineRange,
-  hashEnd,
   hashOfHead,
-  headBound,
   isHead,
   nameOfHead,
   parseAbandoned,
   parseDeadline,
   readU48,
   spaceOfHead,
+  spaceRange,
 } from "../records.ts";
 import { removalClockMs } from "../replica.ts";
 import { readClock } from "./clock.ts";
@@ -124,7 +125,7 @@ function removeExpiredKeys(
     const { head } = parseDeadline(row);
     // Also where its database was emptied meanwhile, and the key itself is gone.
     writer.delete(row);
-    const databaseIndex = keySpace.indexOf(spaceOfHead(head));
+    const databaseIndex = keySpace.indexOf(head);
     if (databaseIndex !== undefined) {
       expired.push({ databaseIndex, key: nameOfHead(head), part: "key" });
       keySpace.discard(databaseIndex, hashOfHead(head));
@@ -148,11 +149,15 @@ function removeExpiredFields(
   const rows = reader.keys(...due, Math.max(0, fieldsMax), false, budget.bytesLeft);
   removeWithin(budget, rows, (row) => {
     const { head } = parseDeadline(row);
-    const databaseIndex = keySpace.indexOf(spaceOfHead(head));
-    if (databaseIndex === undefined) {
+    const databaseIndex = keySpace.indexOf(head);
+    if (databaseIndex === undefined && !isInTrash(reader, head)) {
       // Its database was emptied.
       writer.delete(row);
-    } else if (left > 0) {
+    } else if (left > 0 && databaseIndex === undefined) {
+      const trashed = keySpace.trashed(spaceOfHead(head));
+      left -= Math.max(1, trashed.hash(nameOfHead(head)).sweep(left, budget));
+      trashed.flush();
+    } else if (left > 0 && databaseIndex !== undefined) {
       const database = keySpace.database(databaseIndex);
       const key = nameOfHead(head);
       const removed = database.hash(key).sweep(left, budget);
@@ -164,6 +169,11 @@ function removeExpiredFields(
   });
   keySpace.flush();
   return expired;
+}
+
+/** For a key that no database has. */
+function isInTrash(reader: DataReader, head: Uint8Array): boolean {
+  return reader.revisionOf(head) !== 0 && reader.revisionOf(emptiedKey(spaceOfHead(head))) === 0;
 }
 
 /** Removes about `recordsMax` records that nothing refers to any more; returns how many. */
@@ -231,19 +241,23 @@ function firstLeftover(reader: DataReader): Leftover | undefined {
   if (emptied === undefined) {
     return undefined;
   }
-  const space = readU48(emptied, 1);
-  return { reason: emptied, start: headBound(space, 0), end: headBound(space, hashEnd) };
+  const [start, end] = spaceRange(readU48(emptied, 1));
+  return { reason: emptied, start, end };
 }
 
 /** By its record. Returns how many bytes of a string every member has read for that. */
 export function removeKey(reader: DataReader, writer: DataWriter, head: Uint8Array): number {
-  const store = { reader, writer, isReadOnly: false, work: new Work(), nextId: noId };
-  const entry = new KeyEntry(store, head, 0);
+  const entry = new KeyEntry(unboundStore(reader, writer), head, 0);
   const isRead = metadataSize(entry.metadata) > 0 && entry.elementsId === 0;
   const readBytes = isRead ? entry.textBytes : 0;
   entry.remove();
   entry.flush();
   return readBytes;
+}
+
+/** For keys that are removed or moved. */
+export function unboundStore(reader: DataReader, writer: DataWriter): CollectionStore {
+  return { reader, writer, isReadOnly: false, work: new Work(), nextId: noId };
 }
 
 function noId(): never {

@@ -42,6 +42,7 @@ export function applyCatalogCommand(
   transaction: TableTransaction,
   command: CatalogCommand,
   now: Now,
+  user = "",
 ): TableReport {
   if (command.kind === "createTable") {
     return reportTable(transaction, createTable(transaction, command, now));
@@ -61,7 +62,7 @@ export function applyCatalogCommand(
       return reportTable(transaction, updateTable(transaction, table, command, now), status);
     }
     case "deleteTable":
-      deleteTable(transaction, table, now);
+      deleteTable(transaction, table, now, user);
       return reportTable(transaction, table, "DELETING");
     case "updateTimeToLive":
       changeTimeToLive(transaction, table, command, now);

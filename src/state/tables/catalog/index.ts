@@ -15,3 +15,4 @@ export {
 } from "./update-capacity.ts";
 export { oneIndexAtATime } from "./update-indexes.ts";
 export type { TableChange } from "./update-table.ts";
+export { discardTable, restoreTable, tableTrash, type TrashedTable } from "./table-trash.ts";

@@ -28,6 +28,8 @@ export const recordKinds = {
   job: 0x06,
   /** The same in the order in which it is due. */
   jobQueue: 0x07,
+  /** id in the trash -> the schema of a deleted table */
+  trash: 0x08,
 
   /** table id, key -> StoredItem */
   item: 0x10,

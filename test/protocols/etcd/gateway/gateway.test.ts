@@ -126,6 +126,10 @@ it("has a route for every method but those that etcd gives none", () => {
     "quoratepb.AccessKeys/AccessKeyCreate",
     "quoratepb.AccessKeys/AccessKeyDelete",
     "quoratepb.AccessKeys/AccessKeyList",
+    "quoratepb.Recovery/LogRead",
+    "quoratepb.Recovery/RevisionTimes",
+    "quoratepb.Recovery/StateCopy",
+    "quoratepb.Recovery/TrashDelete",
   ]);
   expect([...routed].filter((path) => !declared.includes(path))).toEqual([]);
 });

@@ -9,7 +9,7 @@ import {
   rangesOf,
 } from "../../../../src/protocols/redis/commands/permissions/roles.ts";
 import { databasesMax, KeySpace } from "../../../../src/state/keyspace/index.ts";
-import { nameOfHead, spaceOfHead } from "../../../../src/state/keyspace/records.ts";
+import { nameOfHead } from "../../../../src/state/keyspace/records.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { CommandWorld } from "../support/command-world.ts";
 import { answerHere, drawSequence } from "../compare/compare.ts";
@@ -53,7 +53,7 @@ it.each([0, 1, 2, 3, 4])("uses only keys that are checked, part %i", (part) => {
       const ranges = isPlain ? rangesOf(command, 0, args) : [everything];
       const keySpace = new KeySpace(world.store);
       for (const head of ranges.includes(everything) ? [] : heads) {
-        const index = head[0] === headPrefix ? keySpace.indexOf(spaceOfHead(head)) : undefined;
+        const index = head[0] === headPrefix ? keySpace.indexOf(head) : undefined;
         if (index !== undefined && index < databasesMax) {
           const { key } = rangeOfKey(index, nameOfHead(head));
           const isChecked = ranges.some((range) => equalBytes(range.key, key));

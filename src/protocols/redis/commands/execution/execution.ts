@@ -89,6 +89,7 @@ interface Limits {
   readonly featureLevel?: number;
   /** The same unless given. */
   readonly clusterLevel?: number;
+  readonly user?: string;
   readonly permissions?: KeyPermissions | undefined;
   readonly acl?: ScriptEnvironment["acl"];
   /** Set by a read that can continue in chunks (../long-reads.ts). */
@@ -131,6 +132,7 @@ export class Execution implements ScriptEnvironment, Deferring {
   /** Lua's, which it counts by itself. */
   #scriptWork = 0;
   readonly #clusterLevel: number;
+  readonly #user: string;
   readonly random: () => number;
 
   /** `nowMs` is the clock of the state, or later in a read. */
@@ -143,6 +145,7 @@ export class Execution implements ScriptEnvironment, Deferring {
     {
       featureLevel = newestFeatureLevel,
       clusterLevel,
+      user = "",
       permissions,
       acl,
       elementsAtOnceMax,
@@ -150,6 +153,7 @@ export class Execution implements ScriptEnvironment, Deferring {
     uses: KeyUses = new KeyUses(),
   ) {
     this.uses = uses;
+    this.#user = user;
     this.permissions = permissions;
     this.acl = acl;
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
@@ -394,6 +398,7 @@ export class Execution implements ScriptEnvironment, Deferring {
       featureLevel: this.work.featureLevel,
       clusterLevel: this.#clusterLevel,
       notify,
+      user: this.#user,
       isInScript,
       isReplicated: this.replica === "step",
       deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,

@@ -75,7 +75,7 @@ export function runCommands(
       break;
     }
     replies.push(refusal ?? attempts?.take(at) ?? execution.run(databaseIndex, name, args));
-    execution.calledByScripts?.reads.end(at - first);
+    execution.calledByScripts?.endCommand(at - first);
     eventEnds.push(execution.events.length);
   }
   // Keys are written in the end. If that is too much, it is for the last part, which ended the run.

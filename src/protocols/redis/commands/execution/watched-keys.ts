@@ -1,14 +1,14 @@
 // Records the revision of a key for WATCH, and checks at EXEC that it has not changed.
 
-import type { Database, KeySpace } from "../../../../state/keyspace/index.ts";
+import { type Database, hashOf, type KeySpace } from "../../../../state/keyspace/index.ts";
 import type { RedisWatchedKey } from "../../../../wire/index.ts";
 
 /** A key as a client has seen it. Its revision is 0 when there was none. */
 export type WatchedKey = Omit<RedisWatchedKey, "missingUntil">;
 
 /** Keys of one name in two databases may have the same revision. */
-function spaceMarkOf({ space }: Database): number {
-  return space + 1;
+function spaceMarkOf(database: Database, key: Uint8Array): number {
+  return database.spaceOf(hashOf(key)) + 1;
 }
 
 export function lookAt(keySpace: KeySpace, databaseIndex: number, key: Uint8Array): WatchedKey {
@@ -17,7 +17,7 @@ export function lookAt(keySpace: KeySpace, databaseIndex: number, key: Uint8Arra
     databaseIndex,
     key,
     revision: database.revisionOf(key),
-    spaceMark: spaceMarkOf(database),
+    spaceMark: spaceMarkOf(database, key),
   };
 }
 
@@ -28,6 +28,6 @@ export function areUnchanged(keySpace: KeySpace, watched: readonly RedisWatchedK
     if (revision === 0) {
       return database.isStillMissing(key, missingUntil);
     }
-    return database.revisionOf(key) === revision && spaceMarkOf(database) === spaceMark;
+    return database.revisionOf(key) === revision && spaceMarkOf(database, key) === spaceMark;
   });
 }

@@ -12,7 +12,7 @@ import {
   parseCount,
   syntaxError,
 } from "../arguments/arguments.ts";
-import { type Command, type CommandContext, defineCommands } from "../command.ts";
+import { type Command, type CommandContext, defineCommands, deletionBy } from "../command.ts";
 import { keyAt, keysAt } from "../key-specs.ts";
 import { rangeOfKey } from "../permissions/roles.ts";
 
@@ -132,19 +132,18 @@ function checkFlushOption(args: Args): void {
   }
 }
 
-function flushdb({ keySpace, databaseIndex, notify }: CommandContext, args: Args): Reply {
+function flushdb(context: CommandContext, args: Args): Reply {
   checkFlushOption(args);
-  notify("-", "flushdb", emptyBytes);
-  keySpace.clear(databaseIndex);
+  context.notify("-", "flushdb", emptyBytes);
+  context.keySpace.clear([context.databaseIndex], deletionBy(context, "FLUSHDB"));
   return "OK";
 }
 
-function flushall({ keySpace, notify }: CommandContext, args: Args): Reply {
+function flushall(context: CommandContext, args: Args): Reply {
   checkFlushOption(args);
-  notify("-", "flushall", emptyBytes);
-  for (let index = 0; index < databasesMax; index++) {
-    keySpace.clear(index);
-  }
+  context.notify("-", "flushall", emptyBytes);
+  const indexes = Array.from({ length: databasesMax }, (_, index) => index);
+  context.keySpace.clear(indexes, deletionBy(context, "FLUSHALL"));
   return "OK";
 }
 

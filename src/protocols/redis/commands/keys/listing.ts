@@ -1,7 +1,7 @@
 // SCAN, KEYS, RANDOMKEY and DBSIZE.
 
 import { release03Level, utf8 } from "../../../../base/index.ts";
-import type { Database } from "../../../../state/keyspace/index.ts";
+import { cursorStep, type Database } from "../../../../state/keyspace/index.ts";
 import { Glob } from "../../glob.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Args } from "../arguments/arguments.ts";
@@ -23,10 +23,9 @@ const drawsMax = 100;
 
 /**
  * A cursor is the upper 31 bits of a key's hash, as Lua writes only 14 digits of a number. Members
- * of release 0.2 give and take all 48 bits, so all do until these are upgraded.
+ * of release 0.2 give and take all 48 bits, so all do until these are upgraded. From here on it is
+ * such a longer one, of a scan that began before.
  */
-const cursorStep = 2 ** 17;
-/** From here on it is such a longer one, of a scan that began before. */
 const cursorEnd = 2 ** 31;
 
 function scan({ database, work, clusterLevel }: CommandContext, args: Args): Reply {

@@ -46,7 +46,7 @@ export function runCommandsSeparately(
     const failure: Failure | undefined = hasTime ? parts.begin(isBrief) : "postponed";
     if (failure === undefined) {
       replies.push(demoted(attempts?.take(at) ?? execution.run(databaseIndex, name, args)));
-      execution.calledByScripts?.reads.end(at - first);
+      execution.calledByScripts?.endCommand(at - first);
     } else {
       const reply = isPostponed ? postponed : replyTo(failure);
       replies.push(isJoined || isOneTransaction ? demoted(reply) : reply);

@@ -10,6 +10,8 @@ const callsMax = 100;
 /** Of the arguments that are kept. */
 const callsBytesMax = 64 * 1024;
 
+const wholesaleNames = new Set(["flushall", "flushdb", "swapdb"]);
+
 const keptBytesMax = 4 * 1024 * 1024;
 /** What an argument takes beside its bytes, about. */
 const argumentOverheadBytes = 100;
@@ -37,7 +39,6 @@ class ScriptReads {
     }
   }
 
-  /** What was added since the last call belongs to the command at `index`. */
   end(index: number): void {
     this.#ended[index] = this.#current;
     this.#current = undefined;
@@ -77,17 +78,40 @@ export class CalledCommands {
   /** Whether the counts have been added to those of the member. */
   isRecorded = false;
   #callsBytes = 0;
+  /** By the index of the script among the commands, for the audit trail. */
+  #wholesale: Map<number, readonly CallRecord[]> | undefined;
+  /** Of the current script, each once. */
+  #currentWholesale: Map<string, CallRecord> | undefined;
   #lastError: ErrorReply | undefined;
 
   /** A call that is executed now. `fullName` has that of the subcommand. */
   add(name: string, databaseIndex: number, args: readonly Uint8Array[], fullName = name): void {
     this.#countsOf(fullName).calls++;
+    if (wholesaleNames.has(name)) {
+      this.#currentWholesale ??= new Map();
+      this.#currentWholesale.set(`${name} ${databaseIndex}`, { databaseIndex, name, args });
+    }
     if (this.records.length < callsMax && this.#callsBytes < callsBytesMax) {
       for (const { length } of args) {
         this.#callsBytes += length;
       }
       this.records.push({ databaseIndex, name, args });
     }
+  }
+
+  /** What was added since the last call belongs to the command at `index`. */
+  endCommand(index: number): void {
+    this.reads.end(index);
+    if (this.#currentWholesale !== undefined) {
+      this.#wholesale ??= new Map();
+      this.#wholesale.set(index, [...this.#currentWholesale.values()]);
+      this.#currentWholesale = undefined;
+    }
+  }
+
+  /** Its calls that empty or swap databases. */
+  wholesaleOf(index: number): readonly CallRecord[] | undefined {
+    return this.#wholesale?.get(index);
   }
 
   /** A call that was added has answered an error. */

@@ -177,6 +177,6 @@ export class FunctionLibraries {
   }
 
   clear(): void {
-    this.#keySpace.clear(functionDatabase);
+    this.#keySpace.clear([functionDatabase]);
   }
 }

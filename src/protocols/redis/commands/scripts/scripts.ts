@@ -137,7 +137,7 @@ const flush: Command["execute"] = ({ keySpace }, args) => {
   if (mode !== undefined && (args.length > 2 || !["ASYNC", "SYNC"].includes(optionOf(mode)))) {
     throw new ErrorReply("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
   }
-  keySpace.clear(scriptDatabase);
+  keySpace.clear([scriptDatabase]);
   return "OK";
 };
 
