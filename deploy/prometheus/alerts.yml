@@ -118,6 +118,15 @@ groups:
           summary: "DynamoDB tables take more than 85% of their quota on {{ $labels.instance }}"
           description: At 100% puts and updates fail. Delete items, tables or their backups, or raise --quota-table-bytes.
 
+      # The backup reads from one member at a time, and a member that restarts forgets it.
+      - alert: QuorateBackupLags
+        expr: time() - (max by (job, namespace, kubernetes_namespace) (max_over_time(quorate_backup_restorable_timestamp_seconds[1d])) > 0) > 120
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The continuous backup is {{ $value | humanizeDuration }} behind the cluster"
+          description: See the output of quoratectl backup save --continuous, or start it again.
+
       - alert: QuorateCertificateExpires
         expr: (quorate_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
         for: 1h

@@ -66,3 +66,19 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="QuorateTableQuotaNear", alertstate="firing"})
         eval_time: 15m
         exp_samples: [{ labels: '{instance="full"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      # In "moved" the backup has gone on at another member. In "dead" it has stopped, and its
+      # member was restarted.
+      - series: 'quorate_backup_restorable_timestamp_seconds{namespace="moved", instance="a"}'
+        values: 60x20
+      - series: 'quorate_backup_restorable_timestamp_seconds{namespace="moved", instance="b"}'
+        values: 0+60x20
+      - series: 'quorate_backup_restorable_timestamp_seconds{namespace="dead", instance="c"}'
+        values: 0 60 0x18
+      - series: 'quorate_backup_restorable_timestamp_seconds{namespace="none", instance="d"}'
+        values: 0x20
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertname="QuorateBackupLags", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{namespace="dead"}', value: 1 }]

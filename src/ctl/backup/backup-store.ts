@@ -9,8 +9,8 @@ export interface StoredBackup {
 
 /** Errors name the operation that failed. */
 export interface BackupStore extends Disposable {
-  /** The complete backups, the oldest first. Unrelated files are ignored. */
-  list(): Promise<readonly StoredBackup[]>;
+  /** The complete files, by their names: snapshots, unless others are wanted. */
+  list(isWanted?: (name: string) => boolean): Promise<readonly StoredBackup[]>;
   /** Returns the temporary path to which a new backup is written. */
   prepare(name: string): Promise<string>;
   /** Stores a verified file from `prepare` under its name, and checks the stored copy. */
@@ -28,7 +28,7 @@ export class FailureAfterSave extends CommandError {
   }
 }
 
-const namePattern = /^quorate-(\d{4}-\d{2}-\d{2})T(\d{2})-(\d{2})-(\d{2})Z\.db$/;
+const namePattern = /^quorate-(\d{4}-\d{2}-\d{2})T(\d{2})-(\d{2})-(\d{2})Z\.db(?:\.age)?$/;
 
 /**
  * Names sort by time, and a new one is the last even if the clock is behind that of an earlier
@@ -49,6 +49,10 @@ export function backupTimeMs(name: string): number | undefined {
   const [, day, hours, minutes, seconds] = namePattern.exec(name) ?? [];
   const timeMs = Date.parse(`${day}T${hours}:${minutes}:${seconds}Z`);
   return day === undefined || Number.isNaN(timeMs) ? undefined : timeMs;
+}
+
+export function isSnapshotName(name: string): boolean {
+  return backupTimeMs(name) !== undefined;
 }
 
 export function byName(a: StoredBackup, b: StoredBackup): number {

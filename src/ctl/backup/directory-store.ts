@@ -2,7 +2,8 @@
 
 import { copyFile, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupStore, backupTimeMs, byName, type StoredBackup } from "./backup-store.ts";
+import { type BackupStore, byName, isSnapshotName, type StoredBackup } from "./backup-store.ts";
+import { isPieceName } from "./pieces.ts";
 
 const partialSuffix = ".part";
 /** A file that has not grown for so long was left behind by a process that was killed. */
@@ -10,6 +11,7 @@ const abandonedMs = 3_600_000;
 
 export class DirectoryStore implements BackupStore {
   readonly #directory: string;
+  #tidiedMs = 0;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -17,7 +19,7 @@ export class DirectoryStore implements BackupStore {
 
   [Symbol.dispose](): void {}
 
-  async list(): Promise<readonly StoredBackup[]> {
+  async list(isWanted = isSnapshotName): Promise<readonly StoredBackup[]> {
     const names = await readdir(this.#directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") {
         return [];
@@ -25,21 +27,24 @@ export class DirectoryStore implements BackupStore {
       throw error;
     });
     const found = names
-      .filter((name) => backupTimeMs(name) !== undefined)
+      .filter(isWanted)
       .map(async (name) => ({ name, sizeBytes: (await stat(join(this.#directory, name))).size }));
     return (await Promise.all(found)).sort(byName);
   }
 
   async prepare(name: string): Promise<string> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    await this.#removeAbandoned();
+    if (Date.now() - this.#tidiedMs > abandonedMs) {
+      await this.#removeAbandoned();
+      this.#tidiedMs = Date.now();
+    }
     return join(this.#directory, `${name}${partialSuffix}`);
   }
 
   async #removeAbandoned(): Promise<void> {
     for (const name of await readdir(this.#directory)) {
       const whole = name.slice(0, -partialSuffix.length);
-      if (name !== whole + partialSuffix || backupTimeMs(whole) === undefined) {
+      if (name !== whole + partialSuffix || !(isSnapshotName(whole) || isPieceName(whole))) {
         continue;
       }
       const path = join(this.#directory, name);

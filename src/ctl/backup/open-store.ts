@@ -1,7 +1,8 @@
 // Opens the backup store that a command line names.
 
 import { type Arguments, type Context, textFlag } from "../command-line/context.ts";
-import { CommandError, exitCodes } from "../command-line/failure.ts";
+import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
+import { valueFlag, type VerbFlag } from "../command-line/verb.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { DirectoryStore } from "./directory-store.ts";
 
@@ -57,4 +58,21 @@ function endpointOf({ environment }: Context, argv: Arguments): string {
     throw new CommandError(exitCodes.badArguments, `the S3 endpoint ${given} is no HTTP(S) URL`);
   }
   return url;
+}
+
+export const storageFlags: readonly VerbFlag[] = [
+  valueFlag("s3-endpoint", "URL of a storage other than AWS' [AWS_ENDPOINT_URL]"),
+  valueFlag("s3-region", "Region of the bucket [AWS_REGION, the profile's, or us-east-1]"),
+];
+
+/** Turns I/O errors into one-line CommandErrors. A TypeError is a bug. */
+export async function withPlainErrors<T>(work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof CommandError || !(error instanceof Error) || error instanceof TypeError) {
+      throw error;
+    }
+    throw new CommandError(exitCodes.io, systemText(error), undefined, { cause: error });
+  }
 }

@@ -20,9 +20,9 @@ import { Upload } from "@aws-sdk/lib-storage";
 import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
 import {
   type BackupStore,
-  backupTimeMs,
   byName,
   FailureAfterSave,
+  isSnapshotName,
   type StoredBackup,
 } from "./backup-store.ts";
 
@@ -63,7 +63,7 @@ export class S3Store implements BackupStore {
     this.#client.destroy();
   }
 
-  list(): Promise<readonly StoredBackup[]> {
+  list(isWanted = isSnapshotName): Promise<readonly StoredBackup[]> {
     const { bucket, prefix } = this.#place;
     return this.#attempt("list", "", async () => {
       const found: StoredBackup[] = [];
@@ -77,7 +77,7 @@ export class S3Store implements BackupStore {
           found.push({ name: Key.slice(prefix.length), sizeBytes: Size });
         }
       }
-      return found.filter(({ name }) => backupTimeMs(name) !== undefined).sort(byName);
+      return found.filter(({ name }) => isWanted(name)).sort(byName);
     });
   }
 

@@ -65,6 +65,13 @@ export class Context {
     return connectOrFail({ ...this.connection, ...others, endpoints });
   }
 
+  /** The same for a member without users and TLS; take it with `using`. */
+  at(endpoint: string): Context & Disposable {
+    const other = new Context(this.settings, this.environment, this.io);
+    other.#connection = { endpoints: [endpoint], callTimeoutMs: this.connection.callTimeoutMs };
+    return Object.assign(other, { [Symbol.dispose]: () => other.close() });
+  }
+
   printer(valueOnly = false): Printer {
     if (valueOnly && this.format !== "simple") {
       throw new CommandError(

@@ -4,7 +4,10 @@
 // after that, so a cluster that cannot be backed up keeps the backups that it has. Only a member
 // with every acknowledged write gives one, so the newest backup has the newest state.
 
+import { createReadStream, createWriteStream } from "node:fs";
 import { rename, rm } from "node:fs/promises";
+import { basename } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { durationMs } from "../../base/index.ts";
 import {
@@ -14,25 +17,41 @@ import {
   newestTimeMs,
   type StoredBackup,
 } from "../backup/backup-store.ts";
+import { ContinuousSave } from "../backup/continuous-save.ts";
 import { type Attempt, fitEndpoints, noBackup } from "../backup/current-member.ts";
-import { type OpenStore, storeAt } from "../backup/open-store.ts";
-import { beforeShrinking } from "../backup/retention.ts";
+import {
+  decryptionOf,
+  encryptedSuffix,
+  type Encryption,
+  encryptionOf,
+  encryptToFlag,
+  identityFlag,
+} from "../backup/encryption.ts";
+import { type OpenStore, storageFlags, storeAt, withPlainErrors } from "../backup/open-store.ts";
+import { gapsOf, listPieces, type Span, spansOf } from "../backup/pieces.ts";
+import { fetchSnapshot } from "../backup/restore-source.ts";
+import { beforeShrinking, shrinkWarning } from "../backup/retention.ts";
 import {
   type Arguments,
   type Context,
+  isSet,
   positionals,
   textFlag,
   wholeFlag,
 } from "../command-line/context.ts";
-import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
-import { durationFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
+import { CommandError, exitCodes } from "../command-line/failure.ts";
+import { timeText } from "../command-line/time-argument.ts";
+import { boolFlag, durationFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
 import { sizeText } from "../output/go-text.ts";
+import { createSpool } from "../transfer/spool.ts";
 import { checkedSnapshot, saveSnapshot } from "./snapshot.ts";
 
 /** A backup that has failed is tried again after this, or sooner if one is due, milliseconds. */
 const retryMs = 60_000;
 /** The wall clock may be set, so it is polled at this interval. */
 const pollMs = 60_000;
+/** A restore replays the log since the last full backup. */
+const continuousEveryMs = 6 * 3_600_000;
 
 function argumentsOf(argv: Arguments, verb: string, most: number): string[] {
   const given = positionals(argv);
@@ -55,10 +74,15 @@ async function save(context: Context, argv: Arguments): Promise<void> {
     );
   }
   const open = await storeAt(context, argv, place);
+  const encryption = await encryptionOf(argv);
+  if (isSet(argv, "continuous")) {
+    const options = { open, encryption, keepMax, everyMs: everyMs || continuousEveryMs };
+    return withPlainErrors(new ContinuousSave(context, options).run());
+  }
   const round = async (): Promise<void> => {
     // Reopened each time: after a long outage an S3 client has used up its retry budget.
     using store = open(context.io.interruption());
-    await withPlainErrors(backUp(context, store, place, keepMax));
+    await withPlainErrors(backUp(context, store, place, keepMax, encryption));
   };
   await (everyMs === 0
     ? round()
@@ -113,12 +137,19 @@ async function backUp(
   store: BackupStore,
   place: string,
   keepMax: number,
+  { suffix, encrypt }: Encryption,
 ): Promise<void> {
-  const name = backupName(Date.now(), await listed(store));
+  const name = backupName(Date.now(), await listed(store)) + suffix;
   const path = await store.prepare(name);
   try {
-    await saveFromAny(context, path);
-    const { revision, totalKeys, sizeBytes } = await checkedSnapshot(path);
+    // What is to be encrypted never lies in the place as it is.
+    await using spool = suffix === "" ? undefined : await createSpool();
+    await saveFromAny(context, spool?.path ?? path);
+    const { revision, totalKeys, sizeBytes } = await checkedSnapshot(spool?.path ?? path);
+    if (spool !== undefined) {
+      const stored = createWriteStream(path, { mode: 0o600, flush: true });
+      await pipeline(createReadStream(spool.path), encrypt, stored);
+    }
     await store.keep(name, path);
     const contents = `revision ${revision}, ${totalKeys} records, ${sizeText(sizeBytes)}`;
     context.io.line(`Saved ${name} in ${place}: ${contents}`);
@@ -153,13 +184,6 @@ async function removeOld(
   }
 }
 
-function shrinkWarning({ name, sizeBytes }: StoredBackup): string {
-  return (
-    `Warning: ${name} (${sizeText(sizeBytes)}) is far larger than all later backups, so data may ` +
-    "have been lost since."
-  );
-}
-
 /** From the first member that can give one with all acknowledged writes. */
 async function saveFromAny(context: Context, path: string): Promise<void> {
   const attempts: Attempt[] = [];
@@ -179,31 +203,46 @@ async function saveFromAny(context: Context, path: string): Promise<void> {
   throw noBackup(attempts);
 }
 
-/** Turns I/O errors into one-line CommandErrors. A TypeError is a bug. */
-async function withPlainErrors<T>(work: Promise<T>): Promise<T> {
-  try {
-    return await work;
-  } catch (error) {
-    if (error instanceof CommandError || !(error instanceof Error) || error instanceof TypeError) {
-      throw error;
-    }
-    throw new CommandError(exitCodes.io, systemText(error), undefined, { cause: error });
-  }
-}
-
 async function list(context: Context, argv: Arguments): Promise<void> {
   const [place = ""] = argumentsOf(argv, "list", 1);
   using store = (await storeAt(context, argv, place))();
-  const kept = await withPlainErrors(store.list());
-  if (kept.length === 0) {
+  const snapshots = await withPlainErrors(store.list());
+  const pieces = await withPlainErrors(listPieces(store));
+  const spans = spansOf(pieces);
+  if (snapshots.length + spans.length === 0) {
     // Else a mistyped place would print nothing at all.
     context.io.errorLine(`${place} has no backup`);
   }
+  gapsOf(pieces).forEach((gap) => context.io.errorLine(`Warning: ${gap}`));
+  const backups: Row[] = [
+    ...snapshots.map(({ name, sizeBytes }) => ({ name, size: sizeBytes })),
+    ...spans.map(rowOf),
+  ];
+  const hasTimes = spans.length > 0;
   context.report({
-    header: ["name", "size"],
-    rows: kept.map(({ name, sizeBytes }) => [name, sizeText(sizeBytes)]),
-    json: kept.map(({ name, sizeBytes }) => ({ name, size: sizeBytes })),
+    header: ["name", "size", ...(hasTimes ? ["restores from", "until"] : [])],
+    rows: backups.map(({ name, size, from = "-", until = "-" }) => [
+      name,
+      sizeText(size),
+      ...(hasTimes ? [from, until] : []),
+    ]),
+    json: backups,
   });
+}
+
+interface Row {
+  readonly name: string;
+  readonly size: number;
+  readonly from?: string;
+  readonly until?: string;
+}
+
+/** A full backup together with its log. */
+function rowOf({ state, logs, untilSeconds }: Span): Row {
+  const { name, fromSeconds } = state;
+  const size = logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, state.sizeBytes);
+  const times = { from: timeText(fromSeconds), until: timeText(untilSeconds) };
+  return { name, size, ...(untilSeconds >= fromSeconds && times) };
 }
 
 async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
@@ -213,15 +252,22 @@ async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
   const kept = await withPlainErrors(store.list());
   const found = wanted === "" ? kept.at(-1) : kept.find(({ name }) => name === wanted);
   if (found === undefined) {
-    throw new CommandError(exitCodes.error, `${place} has no backup${wanted && ` ${wanted}`}`);
+    const { states } = await withPlainErrors(listPieces(store));
+    const hint = states.length > 0 ? "backup restore takes its continuous backup" : undefined;
+    throw new CommandError(
+      exitCodes.error,
+      `${place} has no backup${wanted && ` ${wanted}`}`,
+      hint,
+    );
   }
   for (const larger of wanted === "" ? beforeShrinking(kept) : []) {
     context.io.errorLine(`${shrinkWarning(larger)} Choose it with --name.`);
   }
-  const path = file ?? found.name;
+  const path = file ?? basename(found.name, encryptedSuffix);
+  const decryptionFor = await decryptionOf(argv);
   const partial = `${path}.part`;
   try {
-    await withPlainErrors(store.fetch(found.name, partial));
+    await withPlainErrors(fetchSnapshot({ store, decryptionFor }, found.name, partial));
     const { revision } = await withPlainErrors(checkedSnapshot(partial));
     await withPlainErrors(rename(partial, path));
     context.io.line(`Fetched ${found.name} as ${path}: revision ${revision}`);
@@ -230,23 +276,26 @@ async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
   }
 }
 
-const storageFlags = [
-  valueFlag("s3-endpoint", "URL of a storage other than AWS' [AWS_ENDPOINT_URL]"),
-  valueFlag("s3-region", "Region of the bucket [AWS_REGION, the profile's, or us-east-1]"),
-];
-
 export const backupVerbs: readonly Verb[] = [
   {
     name: "backup save",
     usage: "<directory or s3://bucket/prefix>",
-    doc: "Save a checked backup, once or by a schedule, and remove old ones",
+    doc: "Save a checked backup, once, by a schedule or continuously, and remove old ones",
     examples: [
       "backup save /var/backups/quorate --keep=7",
       "backup save s3://backups/quorate --every=1h --keep=48",
+      "backup save s3://backups/quorate --continuous --keep=28",
     ],
     flags: [
-      durationFlag("every", "Go on, with a backup this often", { default: "once" }),
+      boolFlag(
+        "continuous",
+        "Go on, and store the log between full backups, so that any second can be restored",
+      ),
+      durationFlag("every", "Go on, with a full backup this often", {
+        default: "once, or 6h with --continuous",
+      }),
       numberFlag("keep", "Remove all but this many of the newest", { default: "all are kept" }),
+      encryptToFlag,
       ...storageFlags,
     ],
     run: save,
@@ -254,7 +303,7 @@ export const backupVerbs: readonly Verb[] = [
   {
     name: "backup list",
     usage: "<directory or s3://bucket/prefix>",
-    doc: "List the backups that are kept, the oldest first",
+    doc: "List the backups that are kept, the oldest first, and which times they can restore",
     examples: ["backup list s3://backups/quorate"],
     flags: storageFlags,
     isOffline: true,
@@ -267,6 +316,7 @@ export const backupVerbs: readonly Verb[] = [
     examples: ["backup fetch s3://backups/quorate backup.db"],
     flags: [
       valueFlag("name", "Which one, as `backup list` shows it", { default: "the newest" }),
+      identityFlag,
       ...storageFlags,
     ],
     isOffline: true,

@@ -5,6 +5,7 @@ import { open, rename, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { ConfigError, DecodeError, equalBytes, StorageError } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/transport/index.ts";
+import type { RestoreFlags } from "../../server/snapshot-files.ts";
 import { confirmCurrent } from "../backup/current-member.ts";
 import { endpointsOf } from "./cluster.ts";
 import {
@@ -19,7 +20,7 @@ import { callText, CommandError, exitCodes, systemText } from "../command-line/f
 import { sizeText } from "../output/go-text.ts";
 import type { Progress } from "../output/progress.ts";
 import { checkStop } from "../session.ts";
-import { boolFlag, type Verb, valueFlag } from "../command-line/verb.ts";
+import { boolFlag, type Verb, type VerbFlag, valueFlag } from "../command-line/verb.ts";
 
 const hashBytes = 32;
 const alignmentBytes = 512;
@@ -155,30 +156,46 @@ async function status(context: Context, argv: Arguments): Promise<void> {
 
 async function restore(context: Context, argv: Arguments): Promise<void> {
   const path = fileArgument(argv, "restore");
+  const member = newMemberOf(argv);
+  const { restoreFile } = await import("../../server/snapshot-files.ts");
+  const skipHashCheck = isSet(argv, "skip-hash-check");
+  await restoreMember(context, member, path, (flags) =>
+    restoreFile(path, { ...flags, skipHashCheck }),
+  );
+}
+
+type NewMember = Omit<RestoreFlags, "skipHashCheck">;
+
+/** By `newMemberFlags`. */
+export function newMemberOf(argv: Arguments): NewMember {
   const flag = (name: string, absent: string): string => textFlag(argv, name) || absent;
   const name = flag("name", "default");
-  const bump = bumpOf(argv);
-  const dataDirectory = flag("data-dir", `${name}.etcd`);
+  return {
+    dataDirectory: flag("data-dir", `${name}.etcd`),
+    name,
+    token: flag("initial-cluster-token", "etcd-cluster"),
+    initialCluster: flag("initial-cluster", "default=http://localhost:2380"),
+    advertisePeerUrls: flag("initial-advertise-peer-urls", "http://localhost:2380"),
+    ...bumpOf(argv),
+    ...(textFlag(argv, "wal-dir") === "" ? {} : { walDirectory: textFlag(argv, "wal-dir") }),
+  };
+}
+
+/** `what` names the source in the message. */
+export async function restoreMember(
+  context: Context,
+  member: NewMember,
+  what: string,
+  run: (flags: NewMember) => Promise<{ readonly revision: number }>,
+): Promise<void> {
+  const { dataDirectory, bumpRevision } = member;
   using progress = context.progress(dataDirectory);
-  const { restoreFile } = await import("../../server/snapshot-files.ts");
-  const restored = await offline(
-    restoreFile(path, {
-      dataDirectory,
-      name,
-      token: flag("initial-cluster-token", "etcd-cluster"),
-      initialCluster: flag("initial-cluster", "default=http://localhost:2380"),
-      advertisePeerUrls: flag("initial-advertise-peer-urls", "http://localhost:2380"),
-      skipHashCheck: isSet(argv, "skip-hash-check"),
-      ...bump,
-      ...(textFlag(argv, "wal-dir") === "" ? {} : { walDirectory: textFlag(argv, "wal-dir") }),
-      onProgress: (done, all) => progress.bytes(done, all),
-    }),
+  const { revision } = await offline(
+    run({ ...member, onProgress: (done, all) => progress.bytes(done, all) }),
   );
   progress.end();
-  const later = bump.bumpRevision === "atStart" ? "; the cluster bumps it when it starts" : "";
-  context.io.line(
-    `Restored ${path} into ${dataDirectory} at revision ${restored.revision}${later}`,
-  );
+  const later = bumpRevision === "atStart" ? "; the cluster bumps it when it starts" : "";
+  context.io.line(`Restored ${what} into ${dataDirectory} at revision ${revision}${later}`);
 }
 
 function bumpOf(argv: Arguments): { bumpRevision: number | "atStart"; markCompacted: boolean } {
@@ -248,6 +265,18 @@ async function defragmentOffline(context: Context, path: string): Promise<void> 
   context.io.line(`Finished defragmenting the data in ${path} (${sizes})`);
 }
 
+export const newMemberFlags: readonly VerbFlag[] = [
+  valueFlag("data-dir", "The directory to be made [<name>.etcd]"),
+  valueFlag("wal-dir", "Directory for the log; the data directory points to it"),
+  valueFlag("name", "Name of the member [default]"),
+  valueFlag("initial-cluster", "Members of the new cluster [default=http://localhost:2380]"),
+  valueFlag("initial-cluster-token", "Token of the new cluster [etcd-cluster]"),
+  valueFlag("initial-advertise-peer-urls", "This member's peer URLs [http://localhost:2380]"),
+  boolFlag("keep-revisions", "No bump, and history stays; if nothing was written after the backup"),
+  valueFlag("bump-revision", "Add just this much to the revision; with --mark-compacted"),
+  boolFlag("mark-compacted", "Compact at the bumped revision; with --bump-revision"),
+];
+
 export const snapshotVerbs: readonly Verb[] = [
   {
     name: "snapshot save",
@@ -277,20 +306,9 @@ export const snapshotVerbs: readonly Verb[] = [
     doc: "Make a member's data directory from a backup",
     examples: ["snapshot restore backup.db --data-dir=/var/lib/quorate"],
     flags: [
-      valueFlag("data-dir", "The directory to be made [<name>.etcd]"),
-      valueFlag("wal-dir", "Directory for the log; the data directory points to it"),
-      valueFlag("name", "Name of the member [default]"),
-      valueFlag("initial-cluster", "Members of the new cluster [default=http://localhost:2380]"),
-      valueFlag("initial-cluster-token", "Token of the new cluster [etcd-cluster]"),
-      valueFlag("initial-advertise-peer-urls", "This member's peer URLs [http://localhost:2380]"),
+      ...newMemberFlags,
       boolFlag("skip-hash-check", "Accept a copied database file, which has no hash at its end"),
-      boolFlag(
-        "keep-revisions",
-        "No bump, and history stays; if nothing was written after the backup",
-      ),
-      valueFlag("bump-revision", "Add just this much to the revision; with --mark-compacted"),
       valueFlag("initial-memory-map-size", "Accepted, without effect: no memory is mapped"),
-      boolFlag("mark-compacted", "Compact at the bumped revision; with --bump-revision"),
     ],
     isOffline: true,
     run: restore,

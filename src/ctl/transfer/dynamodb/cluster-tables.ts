@@ -23,7 +23,10 @@ const answerMsMin = 30_000;
 const outageMsMax = 60_000;
 const server = "the cluster";
 
-type Cluster = Pick<Context, "connection" | "client" | "timeoutMs">;
+interface Cluster extends Pick<Context, "connection" | "client" | "timeoutMs"> {
+  /** Its tables take the writes of nobody else. */
+  readonly isMirrored?: boolean;
+}
 
 export class ClusterTables implements TableApi, Disposable {
   readonly #context: Cluster;
@@ -130,6 +133,7 @@ export class ClusterTables implements TableApi, Disposable {
       "content-type": "application/x-amz-json-1.0",
       "x-amz-target": target,
       authorization: `Bearer ${token ?? ""}`,
+      ...(this.#context.isMirrored === true && { "x-quorate-mirror": "true" }),
     };
     const agent = this.#agents[this.#current];
     const timeout = Math.max(answerMsMin, callTimeoutMs);

@@ -39,9 +39,18 @@ export interface DataMirrorOptions {
   readonly prunes: boolean;
   /** Aborts when the next round is to be the last one. */
   readonly ending: AbortSignal;
+  /** Only these, in one round. */
+  readonly chosen?: ChosenData;
 }
 
-const memcachedDatabase = databasesMax;
+export interface ChosenData {
+  readonly databases: readonly number[];
+  readonly tables: readonly string[];
+}
+
+export const memcachedDatabase: number = databasesMax;
+/** As in state/keyspace/replica.ts. */
+const tablesBit = 24;
 const pauseMs = 100;
 const retryMs = 500;
 /** The source forgets a round after a minute. */
@@ -49,15 +58,27 @@ const keepAliveMs = 10_000;
 /** Also without changes, so that a destination which was taken over is noticed. */
 const checkIntervalMs = 1_000;
 
+/** Replaces databases and tables of the destination by those that `context` has now. */
+export function copyChosen(
+  context: Context,
+  destination: DataMirrorOptions["destination"],
+  chosen: ChosenData,
+): Promise<void> {
+  return mirrorData(context, { destination, chosen, prunes: true, ending: AbortSignal.abort() });
+}
+
 export async function mirrorData(context: Context, options: DataMirrorOptions): Promise<void> {
-  const { destination, prunes } = options;
-  const databases = Array.from({ length: memcachedDatabase + 1 }, (_, index) => index);
+  const { destination, prunes, chosen } = options;
+  const databases = chosen?.databases ?? [...Array(memcachedDatabase + 1).keys(), tablesBit];
   using writer = await ReplicaWriter.claim(destination.connection, context.io, databases, prunes);
   try {
     // The last round comes after an interrupt.
     const never = new AbortController().signal;
     using source = new ClusterTables(context, never);
-    using tables = new ClusterTables({ ...destination, timeoutMs: context.timeoutMs }, never);
+    using tables = new ClusterTables(
+      { ...destination, timeoutMs: context.timeoutMs, isMirrored: chosen === undefined },
+      never,
+    );
     await using spool = await createSpool();
     const parts = { writer, source, tables: new MirroredTables(tables), path: spool.path };
     await new DataMirror(context, options, parts).run();
@@ -101,7 +122,7 @@ class DataMirror {
     this.#parts = parts;
     this.#eviction = new EvictionCheck(parts.writer);
     const { revision = 0, tables } = JSON.parse(parts.writer.mark.position || "{}") as Position;
-    this.#own = new Set(tables);
+    this.#own = new Set(options.chosen ? [] : tables);
     this.#revision = options.prunes ? 0 : revision;
   }
 
@@ -141,6 +162,9 @@ class DataMirror {
       const keep = (): void => void member.run(["EXPORT", "NEXT"]).catch(() => undefined);
       using _ = setInterval(keep, keepAliveMs);
       const count = await this.#apply(isFirst);
+      if (this.#options.chosen !== undefined) {
+        return;
+      }
       if (isFirst) {
         onCopied();
         io.errorLine(`${count} keys and items of Redis, Memcached and DynamoDB copied`);
@@ -193,7 +217,9 @@ class DataMirror {
       progress.count(++count, "keys and items");
     };
     await using lines = linesOf(path);
-    const head = (await lines.next()).value?.fields as unknown as ChangeHead;
+    const head = this.#chosenOf((await lines.next()).value?.fields as unknown as ChangeHead);
+    const { chosen } = this.#options;
+    const isChosen = (index: number): boolean => chosen?.databases.includes(index) !== false;
     if (head.revision < this.#revision) {
       const text = "the source has lost data since it was mirrored";
       throw new CommandError(
@@ -211,7 +237,7 @@ class DataMirror {
     const extras: SavedExtras = { libraries: [] };
     for await (const found of keysOfFile(`${path}.rdb`, extras)) {
       advance();
-      await writer.restore(found);
+      await (isChosen(found.databaseIndex) ? writer.restore(found) : undefined);
     }
     if (head.hasLibraries) {
       await writer.replaceLibraries(extras.libraries);
@@ -220,8 +246,10 @@ class DataMirror {
       advance();
       const change = fields as unknown as KeyChange | TableChange;
       if ("key" in change) {
-        await writer.add(change.database, wordsOf(change));
-      } else if (!this.#gone.has(change.table)) {
+        await (isChosen(change.database)
+          ? writer.add(change.database, wordsOf(change))
+          : undefined);
+      } else if (!this.#gone.has(change.table) && chosen?.tables.includes(change.table) !== false) {
         await tables.write(change.table, change.request, length);
       }
     }
@@ -239,6 +267,24 @@ class DataMirror {
       await tables.adapt(definition, true);
     }
     return count;
+  }
+
+  #chosenOf(head: ChangeHead): ChangeHead {
+    const { chosen } = this.#options;
+    if (chosen === undefined) {
+      return head;
+    }
+    const tables = chosen.tables.map((wanted) => {
+      const found = head.tables.find(({ name }) => name === wanted);
+      if (found === undefined) {
+        throw new CommandError(
+          exitCodes.error,
+          `there was no table ${wanted}; nothing was written`,
+        );
+      }
+      return found;
+    });
+    return { ...head, databases: chosen.databases, tables, hasLibraries: false };
   }
 
   /** Resolves with the definitions that are new. */

@@ -7,7 +7,7 @@ import { sameValue } from "../../output/show-diff.ts";
 import type { RedisDatabase } from "../../transfer/redis/redis-database.ts";
 import { replacing } from "../redis/keys.ts";
 import { type RedisValue, readValues } from "../redis/values.ts";
-import { unchanged } from "./revisions.ts";
+import { unchanged } from "../../transfer/key-changes.ts";
 
 export interface Version {
   readonly value: Uint8Array;
