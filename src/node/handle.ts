@@ -110,7 +110,7 @@ export type Standing = Pick<NodeStatus, "leader" | "isLearner" | "term">;
  */
 export type KeyReader = Pick<
   StoreReader,
-  "revision" | "range" | "rangeSizeBytes" | "meta" | "leaseKeys"
+  "revision" | "range" | "rangeSizeBytes" | "meta" | "deletedAt" | "leaseKeys"
 >;
 
 /** The applied state as one caller may read it, inside `NodeHandle.read`. */

@@ -63,6 +63,11 @@ export class CallerKeys implements KeyReader {
     return this.#store.meta(key);
   }
 
+  deletedAt(key: Uint8Array): Revision | undefined {
+    permit(this.#auth.checkRead(this.#caller, key, emptyBytes));
+    return this.#store.deletedAt(key);
+  }
+
   leaseKeys(lease: LeaseId, limit?: number): Uint8Array[] {
     const keys = this.#store.leaseKeys(lease, limit);
     permitKeys(this.#auth, this.#caller, keys);

@@ -48,6 +48,10 @@ export class RecordingReader implements StoreReader {
     return this.#misses.try(() => this.#store.meta(key), undefined);
   }
 
+  deletedAt(key: Uint8Array): Revision | undefined {
+    return this.#misses.try(() => this.#store.deletedAt(key), undefined);
+  }
+
   get(key: Uint8Array): StoredKeyValue | undefined {
     return this.#misses.try(() => this.#store.get(key), undefined);
   }

@@ -131,6 +131,8 @@ export interface StoreReader {
   everyPair(range: KeyRange, wantsValues: boolean, test: PairTest): boolean | undefined;
   /** The latest pair's metadata, or undefined. */
   meta(key: Uint8Array): KeyMeta | undefined;
+  /** When a key that does not exist was deleted; undefined once that is compacted. */
+  deletedAt(key: Uint8Array): Revision | undefined;
   /** The latest pair, or undefined. */
   get(key: Uint8Array): StoredKeyValue | undefined;
   /** The pair written at exactly (revision, sub); for prev_kv. Undefined once compacted. */

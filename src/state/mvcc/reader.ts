@@ -37,7 +37,7 @@ import {
   readValue,
 } from "./values/latest.ts";
 import { visitEntries } from "./tree/page-walk.ts";
-import { range, readAt, readMeta, readPair } from "./range/range.ts";
+import { range, readAt, readDeletion, readMeta, readPair } from "./range/range.ts";
 import { rangeSizeBytes } from "./range/range-size.ts";
 import { latest } from "./values/row-walk.ts";
 import { readKeys, readRows, visitRows } from "./values/rows.ts";
@@ -88,6 +88,10 @@ export class Reader implements StoreReader, DataReader {
         this.state.loadOrThrow(error);
       }
     }
+  }
+
+  deletedAt(key: Uint8Array): Revision | undefined {
+    return readDeletion(this.whole, key) as Revision | undefined;
   }
 
   revisionOf(key: Uint8Array): number {

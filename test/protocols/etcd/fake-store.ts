@@ -130,6 +130,10 @@ export class FakeStore implements StoreReader {
     return pair === undefined ? undefined : stored(pair);
   }
 
+  deletedAt(): undefined {
+    throw new Error("not for the services");
+  }
+
   meta(key: Uint8Array): KeyMeta | undefined {
     const pair = this.latest(key);
     return pair === undefined

@@ -140,6 +140,10 @@ export class ModelStore implements Store {
     return query.sortOrder === "ascend" ? ascending : ascending.reverse();
   }
 
+  deletedAt(): undefined {
+    throw new Error("not for apply");
+  }
+
   meta(key: Uint8Array): KeyMeta | undefined {
     const pair = this.#latest(key);
     return (
@@ -317,6 +321,7 @@ export class ModelStore implements Store {
       rangeSizeBytes: () => this.rangeSizeBytes(),
       everyPair: this.everyPair,
       meta: (key) => this.meta(key),
+      deletedAt: () => this.deletedAt(),
       get: (key) => this.get(key),
       at: (revision, sub) => this.at(revision, sub),
       leaseKeys: (lease, limit) => this.leaseKeys(lease, limit),

@@ -137,6 +137,10 @@ export class FakeStore implements StoreReader {
     throw new Error("not for the hub");
   }
 
+  deletedAt(): undefined {
+    throw new Error("not for the hub");
+  }
+
   get(): StoredKeyValue | undefined {
     throw new Error("not for the hub");
   }

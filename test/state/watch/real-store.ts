@@ -112,6 +112,10 @@ export class RealStore implements StoreUnderTest {
     return this.#store.meta(key);
   }
 
+  deletedAt(key: Uint8Array): ReturnType<StoreReader["deletedAt"]> {
+    return this.#store.deletedAt(key);
+  }
+
   get(key: Uint8Array): StoredKeyValue | undefined {
     return this.#store.get(key);
   }

@@ -107,6 +107,13 @@ export function readMeta(state: StoreState, key: Uint8Array): KeyMeta | undefine
   return entry.deleted ? undefined : metaOf(entry);
 }
 
+/** The revision of a key's tombstone, whether or not compaction has got round to removing it. */
+export function readDeletion({ keys, compacted }: StoreState, key: Uint8Array): number | undefined {
+  const slot = keys.locate(key);
+  const revision = slot >= 0 && isDeletedAt(keys.page, slot) ? modRevisionAt(keys.page, slot) : 0;
+  return revision > Math.max(0, compacted) ? revision : undefined;
+}
+
 /** The latest pair. */
 export function readPair(state: StoreState, key: Uint8Array): StoredKeyValue | undefined {
   const { keys, history } = state;
