@@ -17,7 +17,7 @@ export const protectedModeText: string =
 const rateRetryMs = 100;
 
 /** The other end of a connection. */
-export interface ClientOrigin extends Pick<Client, "address" | "certificateName"> {
+export interface ClientOrigin extends Pick<Client, "address" | "certificateName" | "token"> {
   /** On loopback or a unix socket, or with a trusted certificate. */
   readonly isLocalOrCertified: boolean;
 }
@@ -25,6 +25,8 @@ export interface ClientOrigin extends Pick<Client, "address" | "certificateName"
 export class ConnectedClient implements Client {
   readonly address: string;
   readonly certificateName: string | undefined;
+  /** Of a request of the dashboard, which acts as such a client. */
+  readonly token: string | undefined;
   /** What `Admission.logins` gave; undefined logs out. */
   login: Client["login"];
   readonly #admission: Admission;
@@ -33,6 +35,7 @@ export class ConnectedClient implements Client {
   constructor(admission: Admission, origin: ClientOrigin) {
     this.address = origin.address;
     this.certificateName = origin.certificateName;
+    this.token = origin.token;
     this.#admission = admission;
     this.#isLocalOrCertified = origin.isLocalOrCertified;
   }

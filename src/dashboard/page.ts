@@ -42,9 +42,13 @@ const keysList = `
 const redisList = `
 <div class="bar">
 <input id="redis-search" type="search" placeholder="Find keys, also by a pattern: user:*"
- aria-label="Find Redis keys" ${verbatim}>
+ aria-label="Find Redis keys" maxlength="200" ${verbatim}>
 <select id="redis-database" aria-label="Database"></select>
+<div class="actions">
 <button id="redis-reload" type="button">Reload</button>
+<button id="redis-new" type="button" hidden>New key</button>
+<button id="redis-console" type="button">Console</button>
+</div>
 </div>
 <div class="rows">
 <p id="redis-state" class="quiet" role="status"></p>
@@ -73,6 +77,7 @@ const changesView = `
 <span id="changes-state" class="quiet" role="status"></span>
 <button id="changes-pause" type="button">Pause</button>
 </div>
+<p id="changes-dropped" class="gap quiet" hidden></p>
 <div class="rows">
 <p id="no-changes" class="quiet">Changes appear here as they happen.</p>
 <ol id="changes-list"></ol>

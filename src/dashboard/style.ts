@@ -45,6 +45,8 @@ nav a:hover { color: var(--text); }
 nav a[aria-current] { color: var(--text); border-color: var(--accent); }
 #summary { display: flex; align-items: center; gap: 7px; margin-left: auto; color: var(--quiet);
   min-width: 0; white-space: nowrap; }
+#summary .detail, #sign-out { overflow: hidden; text-overflow: ellipsis; }
+#sign-out { flex: none; max-width: 160px; }
 #summary strong { color: var(--text); font-weight: 600; }
 .dot { width: 8px; height: 8px; border-radius: 50%; display: inline-block; flex: none; }
 .dot.good { background: var(--good); }
@@ -64,6 +66,7 @@ main { flex: 1; min-height: 0; display: flex; flex-direction: column; }
 
 .problem { border-left: 3px solid; padding: 8px 16px; }
 .problem p { color: var(--text); }
+.others { display: flex; flex-wrap: wrap; gap: 0 12px; }
 .problem.warning { color: var(--warning); background: var(--warning-ground); }
 .problem.critical { color: var(--critical); background: var(--critical-ground); }
 
@@ -109,7 +112,8 @@ const keys = `
   border-bottom: 1px solid var(--line); }
 .bar input[type="search"] { flex: 1; }
 #redis .bar { flex-wrap: wrap; }
-#redis .bar input[type="search"] { flex-basis: 140px; }
+#redis .bar input[type="search"] { flex-basis: 100px; }
+#redis .bar .actions { flex-basis: 100%; }
 .small { display: flex; align-items: center; gap: 6px; font-size: 12px; white-space: nowrap; }
 #delimiter { width: 34px; text-align: center; font-family: var(--mono); padding: 4px; }
 
@@ -120,6 +124,9 @@ const keys = `
 [role="treeitem"][aria-selected="true"] { background: var(--chosen); }
 .name { font: 12.5px/1.5 var(--mono); white-space: pre; flex: none; max-width: 100%;
   overflow: hidden; text-overflow: ellipsis; }
+.name.long { display: flex; flex: 0 1 auto; min-width: 0; }
+.name.long :first-child { overflow: hidden; text-overflow: ellipsis; }
+.name.long :last-child { flex: none; }
 .folder .name { font-weight: 600; }
 .key .name { min-width: 34%; }
 .folder::before { content: ""; position: absolute; margin: 6px 0 0 -13px; border: solid transparent;
@@ -152,13 +159,15 @@ const keys = `
 .key-detail dl { display: flex; flex-wrap: wrap; gap: 8px 28px; }
 .choices { margin-bottom: 8px; }
 pre { margin: 0; padding: 10px 12px; overflow: auto; background: var(--ground);
-  border: 1px solid var(--line); border-radius: 6px; font: 12.5px/1.55 var(--mono); }
+  border: 1px solid var(--line); border-radius: 6px; font: 12.5px/1.55 var(--mono);
+  white-space: pre-wrap; overflow-wrap: anywhere; }
+pre.hex { white-space: pre; }
 .json-name { color: var(--accent); }
 .json-string { color: var(--good); }
 .json-literal { color: var(--warning); }
 .editor { display: flex; flex-wrap: wrap; gap: 10px 14px; }
 .editor label { display: grid; gap: 3px; }
-.editor label.wide { flex: 1; }
+.editor label.wide { flex: 1 1 180px; }
 .editor label.wide input { font-family: var(--mono); }
 .editor textarea { width: 100%; min-height: 220px; resize: vertical; padding: 10px 12px;
   font: 12.5px/1.55 var(--mono); tab-size: 2; }
@@ -173,7 +182,7 @@ summary { display: flex; flex-wrap: wrap; gap: 0 16px; padding: 5px 0; cursor: p
 summary::-webkit-details-marker { display: none; }
 summary:hover { color: var(--accent); }
 .diff { padding: 6px 0; }
-.diff span { display: block; padding: 0 12px; min-width: max-content; }
+.diff span { display: block; padding: 0 12px 0 calc(12px + 2ch); text-indent: -2ch; }
 .added { background: var(--good-ground); color: var(--good); }
 .removed { background: var(--critical-ground); color: var(--critical); }
 .skipped { color: var(--quiet); }
@@ -205,6 +214,43 @@ td .name { white-space: pre-wrap; overflow-wrap: anywhere; }
 #timeline li { display: flex; align-items: baseline; gap: 10px; padding: 3px 0; }
 #own-permissions p + p { margin-top: 4px; }`;
 
+const redis = `
+.fields { display: flex; flex-wrap: wrap; gap: 10px 14px; width: 100%; }
+.fields:empty { display: none; }
+.editor button, .fields button { align-self: end; }
+.editor select { color: var(--text); }
+.line-form { display: flex; flex-wrap: wrap; align-items: end; gap: 8px 12px; }
+.line-form label { display: grid; gap: 3px; }
+.line-form p { padding-bottom: 4px; }
+.guarded .problem, #redis h3 { margin-bottom: 8px; }
+.controls { display: flex; flex-wrap: wrap; align-items: center; gap: 8px 12px;
+  margin-bottom: 12px; }
+.controls > input { flex: 1 1 150px; }
+.groups { overflow-x: auto; }
+.groups .element { white-space: pre; }
+.elements > p { margin: 8px 0 4px; }
+.elements th:last-child { text-align: right; padding-right: 0; }
+.short { width: 1%; white-space: nowrap; font-variant-numeric: tabular-nums; }
+.buttons { width: 1%; padding-right: 0; }
+.buttons .actions { flex-wrap: nowrap; justify-content: end; gap: 0 10px; }
+.buttons button.plain { min-height: 24px; min-width: 24px; margin: -3px 0; white-space: nowrap; }
+.elements .element { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 8;
+  overflow: hidden; }
+.hash td:first-child:not([colspan]) { width: 28%; }
+tr.opened { border-top: 0; }
+.opened > td { padding: 4px 0 12px; max-width: 0; }
+.opened pre { max-height: 50vh; }
+.opened > td > * + .actions { margin-top: 8px; }
+.opened textarea, #redis .key-detail > div > .editor textarea { min-height: 0; height: 140px; }
+.replies { font: 12.5px/1.55 var(--mono); white-space: pre-wrap; overflow-wrap: anywhere; }
+.replies > * + * { margin-top: 8px; }
+.replies .typed { color: var(--accent); }
+.replies .error { color: var(--critical); }
+.prompt { display: flex; align-items: start; gap: 8px; }
+.prompt textarea { flex: 1; font-family: var(--mono); field-sizing: content; resize: vertical;
+  scroll-margin: 48px; }
+.prompt button { flex: none; }`;
+
 const tables = `
 #tables-key:empty::before { content: "Choose a table to see its items."; }
 .query, .query-keys { display: flex; flex-wrap: wrap; align-items: center; gap: 8px 16px; }
@@ -233,7 +279,7 @@ const cluster = `
   overflow-wrap: anywhere; }
 a.address { color: var(--accent); }
 #members-note { font-size: 12px; }
-.role.leader { font-weight: 600; }
+.leader { font-weight: 600; }
 #charts { display: grid; grid-template-columns: repeat(4, 1fr); gap: 16px 24px; }
 .chart { min-width: 0; color: var(--quiet); font-size: 12px; }
 .chart strong { color: var(--text); font-size: 16px; font-weight: 600; margin-right: 4px;
@@ -243,6 +289,20 @@ a.address { color: var(--accent); }
   stroke-linejoin: round; vector-effect: non-scaling-stroke; }
 .area { fill: var(--area); }
 .mark { stroke: var(--quiet); stroke-width: 1; vector-effect: non-scaling-stroke; }`;
+
+/** The header has no room for the state of the cluster beside the views. */
+const tablet = `
+@media (min-width: 761px) and (max-width: 1100px) {
+  header { flex-wrap: wrap; gap: 0 12px; }
+  nav { min-height: 44px; margin-right: auto; }
+  #summary { order: 1; flex-basis: 100%; padding-bottom: 8px; }
+  #sign-out { max-width: 130px; }
+  .heading { flex-wrap: wrap; }
+  #keys .bar { flex-wrap: wrap; }
+  #search { flex-basis: 100%; }
+  .hash .buttons .actions { display: grid; grid-template-columns: repeat(2, max-content);
+    gap: 6px 10px; }
+}`;
 
 /**
  * On a phone the views are chosen below, where the thumb is, and the chosen key takes the screen.
@@ -277,6 +337,11 @@ const phone = `
   [role="treeitem"] { min-height: 42px; align-items: center; }
   .folder::before { margin-top: 0; }
   .small { font-size: 0; gap: 0; }
+  .hash .buttons .actions { display: grid; grid-template-columns: repeat(2, max-content);
+    gap: 12px 10px; }
+  .buttons button.plain { min-height: 32px; margin: -6px 0; }
+  .hash .short { white-space: normal; }
+  .controls > input { flex-basis: 180px; }
 }`;
 
-export const styleCss = `${colours}${frame}${keys}${lists}${tables}${cluster}${phone}\n`;
+export const styleCss = `${colours}${frame}${keys}${lists}${redis}${tables}${cluster}${tablet}${phone}\n`;

@@ -22,6 +22,8 @@ export interface FrontEndParts {
 export interface KeyspaceFrontEnds {
   readonly redis: FrontEnd | undefined;
   readonly memcached: FrontEnd | undefined;
+  /** Runs the commands of the dashboard. */
+  readonly redisCommands: Pick<RedisFrontEnd, "run"> | undefined;
 }
 
 /** Redis' clients know this error, and try again. */
@@ -70,6 +72,7 @@ export function makeKeyspaceFrontEnds(
   const joined = () => admission.untilJoined();
   return {
     redis: redis && deferredFrontEnd(redis, joined, loading),
+    redisCommands: redis,
     // No text would suit its binary clients.
     memcached: memcached && deferredFrontEnd(memcached, joined, ""),
   };

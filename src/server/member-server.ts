@@ -207,7 +207,7 @@ export class MemberServer {
       gateway: config.jsonGateway
         ? { services: this.#api.services, onCallEnd: this.#api.onCallEnd, buffered, largeReplies }
         : undefined,
-      dashboard: dashboardOptions(config, this.#node, this.#admission, this.#clock, rng),
+      dashboard: dashboardOptions(config, this.#admission, () => redisCommands),
       dynamoDb: dynamoDbOptions(config, this.#admission, registry),
       access: {
         corsOrigins: config.corsOrigins,
@@ -220,7 +220,7 @@ export class MemberServer {
     this.#api.registerOn(this.#grpc);
     const { clientTls: tls } = security;
     const http = this.#http;
-    const { redis, memcached } = makeKeyspaceFrontEnds(config, {
+    const { redis, memcached, redisCommands } = makeKeyspaceFrontEnds(config, {
       node: this.#node,
       admission: this.#admission,
       clock: this.#clock,

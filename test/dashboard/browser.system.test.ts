@@ -255,9 +255,20 @@ describe.skipIf(!hasBrowser())("the dashboard", { timeout: 90_000 }, () => {
   });
 
   it("goes on when the leader is killed", async () => {
+    const leaderUrl = `${(await cluster.leader()).clientUrl}/dashboard#cluster`;
+    const ofLeader = await openPage(browser, leaderUrl, complaints);
+    await ofLeader.getByRole("cell", { name: "leader", exact: true }).waitFor();
     const killed = await cluster.killLeader();
     await page.getByText(`Lost the connection to ${killed.name}`).waitFor();
     const next = await cluster.leader();
+    const cellsOf = (shown: Page): Promise<string[]> =>
+      shown.locator("#members tr", { hasText: killed.name }).locator("td").allTextContents();
+    await expect.poll(() => cellsOf(ofLeader)).toEqual(["unreachable", "this member", "–"]);
+    expect(await ofLeader.locator("#members .dot.good").count()).toBe(0);
+    await ofLeader.locator("#problems").getByRole("link", { name: next.name }).click();
+    await ofLeader.getByText(`This member: ${next.name}`).waitFor();
+    await expect.poll(() => cellsOf(ofLeader)).toEqual(["unreachable", "not connected", "–"]);
+    await ofLeader.close();
     await page.getByText(`${next.name} leads, in term`).first().waitFor();
     await page.getByText(`This member has no connection to ${killed.name}`).waitFor();
     await choose("Keys");

@@ -1,7 +1,7 @@
 // Chromium for the tests of the dashboard.
 
 import axe from "axe-core";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { type Browser, chromium, type Locator, type Page } from "playwright-core";
 import { expect } from "vitest";
 import { available, run } from "../support/programs.ts";
 
@@ -30,7 +30,8 @@ export async function launchBrowser(): Promise<Browser> {
 
 /** `complaints` gets what the policy blocks, and what a script throws. */
 export async function openPage(browser: Browser, url: string, complaints: string[]): Promise<Page> {
-  const page = await browser.newPage();
+  // The certificates of tests are of no authority that the browser knows.
+  const page = await browser.newPage({ ignoreHTTPSErrors: true });
   page.setDefaultTimeout(waitMs);
   page.on("pageerror", (error) => complaints.push(error.message));
   page.on("console", (message) => {
@@ -40,6 +41,17 @@ export async function openPage(browser: Browser, url: string, complaints: string
   });
   await page.goto(url);
   return page;
+}
+
+export function pressIn(parent: Page | Locator, name: string): Promise<void> {
+  return parent.getByRole("button", { name, exact: true }).click();
+}
+
+export async function signIn(page: Page, user: string, password: string): Promise<void> {
+  await page.getByLabel("User", { exact: true }).fill(user);
+  await page.getByLabel("Password").fill(password);
+  await pressIn(page, "Sign in");
+  await page.getByRole("button", { name: `Sign out ${user}` }).waitFor();
 }
 
 export async function expectAccessible(page: Page): Promise<void> {

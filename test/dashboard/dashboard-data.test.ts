@@ -6,20 +6,24 @@ import { PrometheusRegistry } from "../../src/server/metrics/prometheus-registry
 import type { Leases } from "../../src/dashboard/data/replies.ts";
 import { DashboardData } from "../../src/dashboard/data/index.ts";
 import type { HttpRequest } from "../../src/net/http/reply.ts";
+import { Inspection } from "../../src/protocols/redis/index.ts";
 import { PermissionType, PutRequest } from "../../src/wire/index.ts";
 import { FakeNode } from "../protocols/etcd/fake-node.ts";
 
 const node = new FakeNode();
 let caller: Caller = nobody;
-const redis = {
-  waitingCommands: new Set<string>(),
-  databases: () => Promise.resolve([]),
-  keys: () => Promise.resolve({ keys: [], next: undefined }),
-  value: () => Promise.resolve(undefined),
-};
+const redis = new Inspection(node);
+const runRedisCommands = () => Promise.resolve({ replies: [], databaseIndex: 0 });
 const signOut = (): Promise<void> => Promise.resolve();
 const data = new DashboardData(
-  { handle: node, callerOf: () => Promise.resolve(caller), signOut, redis, isReadOnly: false },
+  {
+    handle: node,
+    callerOf: () => Promise.resolve(caller),
+    signOut,
+    redis,
+    runRedisCommands,
+    isReadOnly: false,
+  },
   new PrometheusRegistry(),
 );
 
@@ -141,6 +145,7 @@ it("a lock is held by its oldest key, whichever leases are looked at", async () 
     callerOf: async () => nobody,
     signOut,
     redis,
+    runRedisCommands,
     isReadOnly: false,
   };
   const asked = new DashboardData(options, new PrometheusRegistry());
@@ -158,10 +163,14 @@ it("a lock is held by its oldest key, whichever leases are looked at", async () 
   for (let at = 0; at < 7; at++) {
     await put(`lock${at}/1`, 1n);
   }
+  // Nobody waits for this one.
+  await put("nightly/fe", 254n);
   await put("session", 1n);
   await put("session/large", 1n, "x".repeat(3_000));
   await put("shop/a", 1n, '{"Addr":"a:1"}');
-  const { leases, queues, isWhole } = (await ask("leases", {}, asked)) as unknown as Leases;
+  const read = async (): Promise<Leases> => (await ask("leases", {}, asked)) as unknown as Leases;
+  await expect.poll(read).not.toHaveProperty("mayLackQueues");
+  const { leases, queues, isWhole } = await read();
   expect(leases).toHaveLength(200);
   expect(leases[0]).toMatchObject({
     contends: true,
@@ -170,6 +179,7 @@ it("a lock is held by its oldest key, whichever leases are looked at", async () 
   expect(queues.map(({ name, count, holder }) => [atob(name), count, holder?.lease.id])).toEqual([
     ["chief", 2, "255"],
     ...Array.from({ length: 7 }, (_, at) => [`lock${at}`, 1, "1"]),
+    ["nightly", 1, "254"],
   ]);
   expect([queues[0]?.holder?.value, isWhole]).toEqual([base64("host-1"), false]);
 });
@@ -186,6 +196,7 @@ it("a page for reading alone offers no changes", async () => {
     callerOf: () => Promise.resolve(nobody),
     signOut,
     redis,
+    runRedisCommands,
     isReadOnly: true,
   };
   const readOnly = new DashboardData(options, new PrometheusRegistry());

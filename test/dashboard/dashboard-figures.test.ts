@@ -13,7 +13,7 @@ import { clusterView, type Reading } from "../../src/dashboard/browser/cluster/c
 import { keysText } from "../../src/dashboard/browser/access/keys-text.ts";
 import { compactJson, formattedJson } from "../../src/dashboard/browser/keys/json-text.ts";
 import { instancesOf } from "../../src/dashboard/browser/live/services.ts";
-import { patternOf } from "../../src/dashboard/browser/redis/pattern.ts";
+import { patternOf, searchOf } from "../../src/dashboard/browser/redis/pattern.ts";
 import type { LeaseRow } from "../../src/dashboard/data/replies.ts";
 import {
   countOf,
@@ -117,6 +117,11 @@ it("Redis keys are found by a pattern, or by any part of their name", () => {
   ]);
 });
 
+it("brackets in a search for Redis keys may be a class, or a part of a name", () => {
+  expect(searchOf("A[12]")).toEqual({ patterns: ["*A\\[12]*", "A[12]"], exact: btoa("A[12]") });
+  expect([searchOf("a[12]*").patterns, searchOf("").patterns]).toEqual([["a[12]*"], []]);
+});
+
 describe("bytes", () => {
   it("are text only if all of it can be seen", () => {
     const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -202,6 +207,12 @@ describe("the cluster", () => {
       ["one", "leader", true, undefined, 0],
       ["two", "follower", true, 250, 10],
     ]);
+  });
+
+  it("does not know the lag of a member that has never answered its leader", () => {
+    const now = reading(9_000, 'quorate_raft_peer_match_index{To="2"} 0');
+    const { members } = clusterView(status, list, now, undefined);
+    expect(members.find(({ name }) => name === "two")?.lagEntries).toBeUndefined();
   });
 
   it("is known to a learner by its links", () => {

@@ -4,8 +4,15 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { connect } from "../../src/client/transport/index.ts";
 import { startNode } from "../../src/server/start-node.ts";
 
-const questions = ["keys", "search", "redis-keys", "redis-value", "hour"];
-const fields = ["after", "database", "delimiter", "key", "pattern", "prefix", "text"];
+const redisQuestions = ["keys", "describe", "value", "elements", "element", "commands"];
+const questions = [
+  "keys",
+  "search",
+  "deletion",
+  "hour",
+  ...redisQuestions.map((name) => `redis-${name}`),
+];
+const fields = ["after", "database", "delimiter", "key", "patterns", "prefix", "text"];
 
 test("leaves no rejection that would end the member", async () => {
   await using node = await startNode({ memory: true });

@@ -33,7 +33,8 @@ beforeAll(async () => {
       handle: world.node,
       callerOf: () => Promise.resolve(nobody),
       signOut: () => Promise.resolve(),
-      redis: new Inspection({ run: () => [] }),
+      redis: new Inspection(world.node),
+      runRedisCommands: () => Promise.resolve({ replies: [], databaseIndex: 0 }),
       isReadOnly: false,
     },
   });

@@ -34,13 +34,23 @@ const redisWords = [
   "$",
   "+",
 ];
-const dashboardPaths = ["keys", "search", "leases", "users", "hour", "redis-keys", "redis-value"];
+const dashboardPaths = [
+  "keys",
+  "search",
+  "leases",
+  "users",
+  "hour",
+  "deletion",
+  "redis-keys",
+  "redis-value",
+  "redis-elements",
+];
 const gatewayPaths = ["kv/range", "kv/put", "kv/deleterange", "lease/grant", "lease/timetolive"];
 const paths = [
   ...dashboardPaths.map((path) => `/dashboard/data/${path}`),
   ...gatewayPaths.map((path) => `/v3/${path}`),
 ];
-const fields = ["key", "limit", "revision", "TTL", "ID", "after", "pattern", "prefix", "database"];
+const fields = ["key", "limit", "revision", "TTL", "ID", "after", "exact", "prefix", "database"];
 
 export const protocols = ["text", "binary", "redis", "http"] as const;
 export type Protocol = (typeof protocols)[number];

@@ -161,6 +161,7 @@ export const contracts: readonly string[] = [
   "net/http2/contract.ts",
   "node/handle.ts",
   "protocols/redis/export/change-lines.ts",
+  "protocols/redis/inspection/shapes.ts",
   "state/apply/command.ts",
   "state/apply/operation.ts",
   "peer/contract.ts",

@@ -11,11 +11,16 @@ const bytesPerLine = 16;
 const previewBytes = 160;
 
 export function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (sign) => sign.charCodeAt(0));
+  const binary = atob(text);
+  return new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
 }
 
 export function toBase64(bytes: Uint8Array): string {
   return btoa(binaryOf(bytes));
+}
+
+export function textToBase64(text: string): string {
+  return toBase64(new TextEncoder().encode(text));
 }
 
 /** A character for each byte. */

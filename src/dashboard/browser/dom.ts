@@ -4,6 +4,8 @@
 type Attributes = Readonly<Record<string, string>>;
 type Child = Node | string;
 
+const keptEndSigns = 16;
+
 export function element<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
   attributes: Attributes = {},
@@ -36,6 +38,34 @@ function filled<Made extends Element>(
 /** A term and its description in a `dl`. */
 export function fact(name: string, value: Child): HTMLElement {
   return element("div", {}, element("dt", {}, name), element("dd", {}, value));
+}
+
+/** Not for `show`, which would keep an earlier button with its listener. */
+export function button(text: string, onClick: () => void, kind = ""): HTMLButtonElement {
+  const made = element("button", { type: "button", class: kind }, text);
+  made.addEventListener("click", () => onClick());
+  return made;
+}
+
+/** For names and values, which must not be autocorrected. */
+export function textInput(attributes: Attributes = {}): HTMLInputElement {
+  const verbatim = { autocomplete: "off", autocapitalize: "none", spellcheck: "false" };
+  return element("input", { ...verbatim, ...attributes });
+}
+
+export function labelled(text: string, field: HTMLElement, kind = ""): HTMLElement {
+  return element("label", { class: kind }, text, field);
+}
+
+/** A name on one line. A long one loses its middle, since names mostly differ at their ends. */
+export function nameElement(text: string): HTMLElement {
+  const signs = Array.from(text);
+  if (signs.length <= 1.5 * keptEndSigns) {
+    return element("bdi", { class: "name" }, text);
+  }
+  const parts = [signs.slice(0, -keptEndSigns), signs.slice(-keptEndSigns)];
+  const spans = parts.map((part) => element("span", {}, part.join("")));
+  return element("bdi", { class: "name long", title: text }, ...spans);
 }
 
 /** An element of the static HTML, by id. */

@@ -50,8 +50,8 @@ export class Gateway {
   }
 
   /** Calls an endpoint of the dashboard's own API. */
-  ask<Reply>(question: string, request: object = {}): Promise<Reply> {
-    return this.#post<Reply>(`dashboard/data/${question}`, request);
+  ask<Reply>(question: string, request: object = {}, waitMs: number = timeoutMs): Promise<Reply> {
+    return this.#post<Reply>(`dashboard/data/${question}`, request, waitMs);
   }
 
   /** Calls an operation of DynamoDB's API. Fails with TableError, or as fetch does. */
@@ -77,12 +77,12 @@ export class Gateway {
     throw new TableError(response.status, failure["__type"]?.replace(/.*#/, "") ?? "", message);
   }
 
-  async #post<Reply>(path: string, request: object): Promise<Reply> {
+  async #post<Reply>(path: string, request: object, waitMs = timeoutMs): Promise<Reply> {
     const response = await fetch(path, {
       method: "POST",
       headers: this.#headers,
       body: JSON.stringify(request),
-      signal: AbortSignal.timeout(timeoutMs),
+      signal: AbortSignal.timeout(waitMs),
     });
     return (await succeeded(response)).json() as Promise<Reply>;
   }

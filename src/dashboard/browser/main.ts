@@ -1,10 +1,10 @@
 // The dashboard's entry point. It polls the serving member every two seconds while the page is
 // visible, and shows one view at a time.
 
+import { encodeName, forgetPlace } from "./address.ts";
 import { ClusterWatch } from "./cluster/cluster-watch.ts";
-import { showHealth, showSummary } from "./cluster/overview.ts";
+import { showHealth, showSilence, showSummary } from "./cluster/overview.ts";
 import { ClusterPage } from "./cluster/view.ts";
-import { found } from "./dom.ts";
 import { durationText } from "./format.ts";
 import { Gateway, GatewayError } from "./gateway.ts";
 import { UsersView } from "./access/view.ts";
@@ -26,7 +26,7 @@ const signIn = new SignIn(gateway, welcome, () => views.lock());
 const views = new Views(
   new Map<string, View>([
     ["keys", new KeysView(gateway, permissions)],
-    ["redis", new RedisView(gateway)],
+    ["redis", new RedisView(gateway, permissions)],
     ["tables", new TablesView(gateway, permissions)],
     ["changes", new ChangesView(gateway, permissions, openKey)],
     ["leases", new LeasesView(gateway, openKey)],
@@ -77,6 +77,10 @@ function showFailure(error: unknown): void {
     return;
   }
   document.body.classList.add("stale");
+  const lastKnown = error instanceof GatewayError ? undefined : watch.lose();
+  if (lastKnown !== undefined) {
+    showSilence(lastKnown);
+  }
   document.title = document.title.replace(/^[^–]*–/, "No answer –");
   const silence = durationText((nowMs() - answeredMs) / 1_000);
   showSummary(
@@ -111,15 +115,14 @@ function welcome(user: string): void {
     return;
   }
   // Also skips the prompt about the previous user's unsaved changes.
-  found("keys-key").replaceChildren();
-  found("tables-key").replaceChildren();
-  history.replaceState(null, "");
+  document.querySelectorAll(".chosen").forEach((panel) => panel.replaceChildren());
+  forgetPlace();
   location.reload();
 }
 
 /** Shows a key of another view, in base64. */
 function openKey(key: string): void {
-  history.pushState({ key }, "", "#keys");
+  history.pushState(null, "", `#keys/${encodeName(key)}`);
   views.start();
 }
 

@@ -44,15 +44,24 @@ export class UserPermissions {
     );
   }
 
+  /** Whether some key below a prefix may be changed. */
+  mayChangeBelow(prefix: Uint8Array): boolean {
+    return partsBelow(this.write, prefix).length > 0;
+  }
+
   /** The readable key ranges below a prefix. */
   readableBelow(prefix: Uint8Array): readonly Span[] {
-    const to = prefixEnd(prefix);
-    return this.read.flatMap(({ begin, end }) => {
-      const from = compareBytes(begin, prefix) < 0 ? prefix : begin;
-      const until = end === undefined || (to && compareBytes(to, end) < 0) ? to : end;
-      return until && compareBytes(from, until) >= 0 ? [] : [{ begin: from, end: until }];
-    });
+    return partsBelow(this.read, prefix);
   }
+}
+
+function partsBelow(spans: readonly Span[], prefix: Uint8Array): Span[] {
+  const to = prefixEnd(prefix);
+  return spans.flatMap(({ begin, end }) => {
+    const from = compareBytes(begin, prefix) < 0 ? prefix : begin;
+    const until = end === undefined || (to && compareBytes(to, end) < 0) ? to : end;
+    return until && compareBytes(from, until) >= 0 ? [] : [{ begin: from, end: until }];
+  });
 }
 
 function spanOf({ begin, end }: SpanRow): Span {

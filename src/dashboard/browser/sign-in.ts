@@ -1,5 +1,6 @@
 // The sign-in form, shown while the cluster requires a user.
 
+import { forgetPlace } from "./address.ts";
 import { found, show } from "./dom.ts";
 import { failureText, type Gateway, GatewayError } from "./gateway.ts";
 
@@ -49,12 +50,14 @@ export class SignIn {
     } catch (error) {
       if (!(error instanceof GatewayError && error.wantsSignIn)) {
         this.ask();
+        forgetPlace();
         show(this.#state, `The token stays valid until it expires. ${failureText(error)}`);
         return;
       }
     }
     this.ask();
     // Clears everything that the page has shown.
+    forgetPlace();
     location.reload();
   }
 

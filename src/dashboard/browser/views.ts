@@ -1,5 +1,6 @@
 // Switches between the views. Only the visible one sends requests.
 
+import { currentAddress } from "./address.ts";
 import { found } from "./dom.ts";
 
 export interface View {
@@ -7,6 +8,8 @@ export interface View {
   start(): Promise<void>;
   /** Brings it up to date. `revision` is that of the store. */
   refresh(revision: string): Promise<void>;
+  /** The URL names another place in it. */
+  follow?(): void;
   /** Called when another view is selected. */
   stop?(): void;
   /** The login has ended: drops what `start` would not replace. */
@@ -22,7 +25,7 @@ export class Views {
   constructor(views: ReadonlyMap<string, View>, onFailure: (error: unknown) => void) {
     this.#views = views;
     this.#onFailure = onFailure;
-    window.addEventListener("hashchange", () => {
+    window.addEventListener("popstate", () => {
       if (this.#chosen !== undefined) {
         this.#choose();
       }
@@ -47,9 +50,8 @@ export class Views {
     await this.#chosen?.refresh(revision);
   }
 
-  /** The URL holds only the name of the view, none of its state. */
   #choose(): void {
-    const named = location.hash.slice(1);
+    const named = currentAddress().view;
     const id = this.#views.has(named) ? named : [...this.#views.keys()][0];
     for (const each of this.#views.keys()) {
       found(each).hidden = each !== id;
@@ -62,7 +64,9 @@ export class Views {
       }
     }
     const next = this.#views.get(id ?? "");
-    if (next !== this.#chosen) {
+    if (next === this.#chosen) {
+      next?.follow?.();
+    } else {
       this.#chosen?.stop?.();
       this.#chosen = next;
       next?.start().catch(this.#onFailure);

@@ -1,8 +1,8 @@
 // The dashboard's own API beside the JSON gateway: POST /dashboard/data/..., JSON in and out.
 //
-// These are reads that would otherwise take many requests. They run with the permissions of the
-// token's user, and change nothing, except that a sign-out revokes the token. The API is private to
-// the page and may change with it.
+// These are reads that would otherwise take many requests, Redis commands, and the sign-out. All
+// run with the permissions of the token's user. Requests of foreign pages do not get here
+// (server/http/routes.ts). The API is private to the page and may change with it.
 
 import {
   type Caller,
@@ -22,8 +22,9 @@ import { keyLevel } from "./key-level.ts";
 import { searchKeys } from "./key-search.ts";
 import { KeysRead } from "./keys-read.ts";
 import { FirstLeases, leasesOf } from "./leases.ts";
+import { QueueCensus } from "./queue-census.ts";
 import { Recorder } from "./recorder.ts";
-import { type RedisData, redisKeys, redisValue } from "./redis.ts";
+import { redisCommands, type RedisData, redisReads, type RunRedisCommands } from "./redis.ts";
 import { Timeline } from "./timeline.ts";
 import { MalformedError, PageRequest } from "./request.ts";
 
@@ -36,11 +37,12 @@ export interface DashboardOptions {
   }) => Promise<Caller>;
   readonly signOut: (caller: Caller, token: string) => Promise<void>;
   readonly redis: RedisData;
-  /** Whether the page hides its editing controls. */
+  readonly runRedisCommands: RunRedisCommands;
+  /** Whether the page hides its editing controls, and its console takes only reads. */
   readonly isReadOnly: boolean;
 }
 
-type Answer = (request: PageRequest, caller: Caller, token?: string) => object | Promise<object>;
+type Answer = (request: PageRequest, caller: Caller, http: HttpRequest) => unknown;
 
 const pathPrefix = "/dashboard/data/";
 
@@ -55,17 +57,21 @@ export class DashboardData {
     this.#options = options;
     this.#recorder = new Recorder(handle, metrics, redis.waitingCommands);
     this.#timeline = new Timeline(handle, metrics);
-    const firstLeases = new FirstLeases();
+    const [firstLeases, census] = [new FirstLeases(), new QueueCensus(handle)];
     this.#answers = new Map<string, Answer>([
       ["permissions", (_, caller) => permissionsOf(handle, caller, isReadOnly)],
       ["users", (_, caller) => usersOf(handle, caller)],
       ["keys", (request, caller) => keyLevel(new KeysRead(handle, caller), request)],
       ["search", (request, caller) => searchKeys(new KeysRead(handle, caller), request)],
-      ["leases", (_, caller) => leasesOf(handle, caller, firstLeases)],
-      ["redis-keys", (request, caller) => redisKeys(redis, request, caller)],
-      ["redis-value", (request, caller) => redisValue(redis, request, caller)],
+      [
+        "deletion",
+        (request, caller) => new KeysRead(handle, caller).deletion(request.bytes("key")),
+      ],
+      ["leases", (_, caller) => leasesOf(handle, caller, firstLeases, census)],
+      ...redisReads(redis),
+      ["redis-commands", (request, caller, http) => this.#redisCommands(request, caller, http)],
       ["hour", (request, caller) => this.#hour(request, caller)],
-      ["sign-out", (_, caller, token) => this.#signOut(caller, token)],
+      ["sign-out", (_, caller, http) => this.#signOut(caller, http.header("authorization"))],
       ["timeline", (_, caller) => this.#events(caller)],
     ]);
   }
@@ -81,6 +87,12 @@ export class DashboardData {
       await this.#options.signOut(caller, token);
     }
     return {};
+  }
+
+  #redisCommands(request: PageRequest, caller: Caller, http: HttpRequest): Promise<unknown> {
+    const { handle, runRedisCommands, isReadOnly } = this.#options;
+    permit(handle.auth.checkLogin(caller));
+    return redisCommands(runRedisCommands, request, http, isReadOnly);
   }
 
   #hour(request: PageRequest, caller: Caller): Hour {
@@ -111,7 +123,7 @@ export class DashboardData {
         address: request.peer.address,
         ...(token === undefined ? {} : { token }),
       });
-      return jsonReply(await answer(new PageRequest(request.body), caller, token));
+      return jsonReply(await answer(new PageRequest(request.body), caller, request));
     } catch (error) {
       if (error instanceof MalformedError) {
         return failure(400, grpcStatus.invalidArgument, error.message);

@@ -5,6 +5,7 @@
 import { type Caller, compareBytes, emptyBytes, permit, successor } from "../../base/index.ts";
 import type { AuthReader, NodeHandle, RangeQuery, RangeResult } from "../../node/handle.ts";
 import { KeyValue } from "../../wire/index.ts";
+import type { Deletion } from "./replies.ts";
 
 /** Keys from `begin` up to but not including `end`; no `end` means every key from `begin` on. */
 export type Span = ReturnType<AuthReader["permitted"]>[number];
@@ -81,6 +82,12 @@ export class KeysRead {
       const [pair] = store.range(query).kvs;
       return pair === undefined ? undefined : KeyValue.decode(pair.message);
     });
+  }
+
+  async deletion(key: Uint8Array): Promise<Deletion> {
+    return this.#handle.read(this.#caller, false, ({ store }) => ({
+      revision: store.deletedAt(key),
+    }));
   }
 
   async #read<T>(

@@ -8,12 +8,14 @@ import {
   type LeaseId,
   noMember,
   permit,
+  prefixEnd,
   QuorateError,
   toLeaseId,
 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import type { LeaseRow, Leases, QueueRow } from "./replies.ts";
 import { KeysRead } from "./keys-read.ts";
+import type { QueueCensus } from "./queue-census.ts";
 import { type Queue, queueFinder, readQueues } from "./queues.ts";
 import { toBase64 } from "./request.ts";
 
@@ -26,8 +28,8 @@ const valueBytesMax = 4 * 1024;
 const holderBytesMax = 160;
 /** The share of time that may go into finding the first leases to expire: there may be many. */
 const searchShare = 1 / 20;
-/** How long to wait for the leases' time to live, which only the leader knows. */
-const leaderWaitMs = 1_000;
+/** How long to wait for the census, and for times to live, which only the leader knows. */
+const waitMs = 1_000;
 
 type LeaseTime = Pick<LeaseRow, "id" | "leftSeconds">;
 
@@ -60,15 +62,20 @@ export async function leasesOf(
   handle: NodeHandle,
   caller: Caller,
   first: FirstLeases,
+  census: QueueCensus,
 ): Promise<Leases> {
   permit(handle.auth.checkLogin(caller));
   const { ids, count } = await first.read(handle, caller);
   const search = new LeaseSearch(handle, caller, Math.floor(keysMax / Math.max(1, ids.length)));
   const rows = await Promise.all(ids.map(async (id) => search.leaseRow(id)));
+  if (ids.length < count) {
+    await search.addQueuesOf(census);
+  }
   return {
     leases: rows.filter((row) => row !== undefined),
     count,
     queues: await search.queueRows(),
+    ...(search.mayLackQueues && { mayLackQueues: true }),
     isWhole: search.isWhole && ids.length === count,
   };
 }
@@ -77,11 +84,11 @@ export async function leasesOf(
 class LeaseSearch {
   /** Whether all keys of the leases were scanned. */
   isWhole = true;
+  mayLackQueues = false;
   readonly #handle: NodeHandle;
   readonly #caller: Caller;
   readonly #keys: KeysRead;
   readonly #keysOfLeaseMax: number;
-  readonly #late = sleep(leaderWaitMs, undefined, { ref: false });
   /** Of the queues that were found, by their base64. */
   readonly #prefixes = new Map<string, Uint8Array>();
   readonly #times = new Map<LeaseId, Promise<LeaseTime>>();
@@ -115,6 +122,17 @@ class LeaseSearch {
     };
   }
 
+  /** Those of the leases that end later. */
+  async addQueuesOf(census: QueueCensus): Promise<void> {
+    const found = await census.read(sleep(waitMs, undefined, { ref: false }));
+    this.mayLackQueues ||= found?.isWhole !== true;
+    for (const prefix of found?.prefixes ?? []) {
+      if (this.#keys.spans(prefix, prefixEnd(prefix)).length > 0) {
+        this.#noteQueue(prefix);
+      }
+    }
+  }
+
   /** The locks and elections that the leases contend for. Their holders may have other leases. */
   async queueRows(): Promise<QueueRow[]> {
     const queues = await readQueues(this.#keys, this.#prefixes.values());
@@ -136,7 +154,7 @@ class LeaseSearch {
     if (prefix !== undefined && this.#prefixes.size < queuesMax) {
       this.#prefixes.set(toBase64(prefix), prefix);
     } else if (prefix !== undefined) {
-      this.isWhole = false;
+      this.mayLackQueues ||= !this.#prefixes.has(toBase64(prefix));
     }
     return prefix !== undefined;
   }
@@ -166,7 +184,7 @@ class LeaseSearch {
       return known;
     }
     const asked = unlessRefused(() => this.#handle.leases.timeToLive(this.#caller, id, false));
-    const told = await Promise.race([asked, this.#late]);
+    const told = await Promise.race([asked, sleep(waitMs, undefined, { ref: false })]);
     return told === undefined ? known : { ...known, leftSeconds: told.ttlSeconds };
   }
 }

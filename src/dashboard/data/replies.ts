@@ -1,6 +1,8 @@
 // The JSON replies of the dashboard's API. Only types, since the browser code imports them too.
 // Keys and values are base64, as in the JSON gateway.
 
+import type * as Redis from "../../protocols/redis/inspection/shapes.ts";
+
 export interface KeyRow {
   readonly key: string;
   readonly revision: number;
@@ -34,6 +36,11 @@ export interface FoundKeys {
   readonly next?: string;
 }
 
+export interface Deletion {
+  /** Absent for a key that exists, never did, or whose deletion is compacted. */
+  readonly revision?: number | undefined;
+}
+
 export interface LeaseRow {
   /** Decimal, without a sign. */
   readonly id: string;
@@ -63,8 +70,10 @@ export interface Leases {
   /** Those that expire first, except those on keys that the user may not read. */
   readonly leases: readonly LeaseRow[];
   readonly count: number;
-  /** Those that one of `leases` contends for. */
+  /** Of all leases, also those beyond `leases`. */
   readonly queues: readonly QueueRow[];
+  /** Set if there are too many, or the search for them has not ended yet. */
+  readonly mayLackQueues?: true;
   /** Whether all leases and all their keys were scanned. */
   readonly isWhole: boolean;
 }
@@ -119,27 +128,13 @@ export interface Users {
   }[];
 }
 
-interface RedisDescription {
-  readonly type: string;
-  /** Absent for a key without expiry. */
-  readonly expiresInMs?: number | undefined;
-}
-
-export interface RedisKeyRow extends RedisDescription {
-  readonly name: string;
-}
-
-export interface RedisKeys {
-  /** How many keys each database has. */
-  readonly databases: readonly number[];
-  readonly keys: readonly RedisKeyRow[];
-  readonly next?: string | undefined;
-}
-
-export interface RedisValue extends RedisDescription {
-  /** Elements, or the bytes of a string. */
-  readonly size: number;
-  /** Some of the elements, or the beginning of a string. */
-  readonly rows: readonly (readonly string[])[];
-  readonly next?: string | undefined;
-}
+export type RedisKey = Redis.InspectedKey<string>;
+export type RedisKeys = Redis.KeyPage<string>;
+export type RedisValue = Redis.InspectedValue<string>;
+export type RedisGroup = Redis.InspectedGroup<string>;
+export type RedisElement = Redis.InspectedElement<string>;
+export type RedisElements = Redis.ElementPage<string>;
+export type RedisExcerpt = Redis.Excerpt<string>;
+export type RedisExpiry = Redis.Expiry;
+export type RedisReply = Redis.ShownReply<string>;
+export type RedisReplies = Redis.CommandReplies<string>;

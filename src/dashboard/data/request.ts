@@ -21,12 +21,37 @@ export class PageRequest {
 
   /** Empty when absent. */
   bytes(name: string): Uint8Array {
-    const value = this.text(name);
-    if (value === "") {
-      return emptyBytes;
+    return fromBase64(this.text(name));
+  }
+
+  /** Empty when absent. */
+  bytesList(name: string, lengthMax: number): Uint8Array[] {
+    return this.texts(name, lengthMax).map(fromBase64);
+  }
+
+  bytesLists(name: string): Uint8Array[][] {
+    const lists = this.#own(name);
+    if (!Array.isArray(lists) || !lists.every(isTextList)) {
+      throw new MalformedError(`${name} is not a list of lists of texts`);
     }
-    const bytes = Buffer.from(value, "base64");
-    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    return lists.map((list) => list.map(fromBase64));
+  }
+
+  /** Empty when absent. */
+  texts(name: string, lengthMax: number): string[] {
+    const value = this.#own(name) ?? [];
+    if (!isTextList(value) || value.length > lengthMax) {
+      throw new MalformedError(`${name} is not a list of up to ${lengthMax} texts`);
+    }
+    return value;
+  }
+
+  flag(name: string): boolean {
+    return this.#own(name) === true;
+  }
+
+  has(name: string): boolean {
+    return this.#own(name) !== undefined;
   }
 
   /** Empty when absent. */
@@ -58,6 +83,18 @@ function parsed(body: Uint8Array): unknown {
   } catch {
     throw new MalformedError("the request is not JSON");
   }
+}
+
+function isTextList(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every((each) => typeof each === "string");
+}
+
+function fromBase64(text: string): Uint8Array {
+  if (text === "") {
+    return emptyBytes;
+  }
+  const bytes = Buffer.from(text, "base64");
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 export function toBase64(bytes: Uint8Array): string {

@@ -4,6 +4,7 @@
 // or with the inline command of a health check. On an address of its own it takes all.
 
 import type { Socket } from "node:net";
+import { QuorateError } from "../../base/index.ts";
 import {
   type FrontEnd,
   OpenConnections,
@@ -21,6 +22,8 @@ import type { Services } from "./admin/services.ts";
 import { latin1 } from "./commands/arguments/arguments.ts";
 import { Connection } from "./connection/connection.ts";
 import { createServices, type RedisOptions } from "./create-services.ts";
+import { RequestClient } from "./inspection/request-client.ts";
+import type { CommandReplies, CommandRequest, RequestOrigin } from "./inspection/shapes.ts";
 
 const star = 0x2a;
 
@@ -73,6 +76,15 @@ export class RedisFrontEnd implements FrontEnd {
     this.#connections.add(socket, connection);
     this.#services.samples.start();
     this.#services.outage.start();
+  }
+
+  /** For the dashboard, whose requests come over HTTP. */
+  async run(origin: RequestOrigin, request: CommandRequest): Promise<CommandReplies> {
+    if (this.#closing !== undefined) {
+      throw new QuorateError("stopped");
+    }
+    this.#services.outage.start();
+    return new RequestClient(this.#services, origin).run(request);
   }
 
   /** Answers the pending requests, and takes no further ones. */

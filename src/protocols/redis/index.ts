@@ -15,16 +15,16 @@
 //   session/     the state of a client, and the registry of clients
 //   admin/       the commands on the connection and the member
 //   connection/  the loop of one connection: requests in, replies out, in order
+//   inspection/  for the dashboard: reads of keys and elements, and commands without a connection
 //
-// front-end.ts accepts connections, and create-services.ts builds what they share. inspection.ts
-// lists keys and values for the dashboard.
+// front-end.ts accepts connections, and create-services.ts builds what they share.
 //
 // Limits: settings and statistics are those of one member, not of the cluster.
 
 export { commands } from "./commands/index.ts";
 export type * from "./executor/contract.ts";
 export { RedisFrontEnd } from "./front-end.ts";
-export { Inspection } from "./inspection.ts";
+export { Inspection } from "./inspection/inspection.ts";
 export { createExecutor } from "./executor/executor.ts";
 export { redisTransaction, scriptRuntime } from "./operation.ts";
 export { readLuaFile } from "./scripting/lua-code.ts";

@@ -23,6 +23,12 @@ export class ClusterWatch {
     this.#gateway = gateway;
   }
 
+  /** The member does not answer, so what it has said of the cluster no longer holds. */
+  lose(): ClusterView | undefined {
+    this.view &&= { ...this.view, isSilent: true };
+    return this.view;
+  }
+
   /** Resolves with the revision of the store. */
   async look(nowMs: () => number): Promise<string> {
     const [{ text, memberMs }, status] = await Promise.all([

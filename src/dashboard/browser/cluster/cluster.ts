@@ -59,6 +59,8 @@ export interface Problem {
 }
 
 export interface ClusterView {
+  /** The member that serves the page has not answered since. */
+  readonly isSilent: boolean;
   readonly members: readonly MemberView[];
   readonly problems: readonly Problem[];
   /** Statistics of the member that serves the page. */
@@ -101,6 +103,7 @@ export function clusterView(
     })
     .sort((a, b) => compareNames(a.name, b.name));
   return {
+    isSilent: false,
     members,
     problems: problemsOf(status, members, now),
     facts: factsOf(status, now),
@@ -143,7 +146,10 @@ function lagEntries(
   const reached = isSelf
     ? Number(status.raftAppliedIndex ?? 0)
     : now.metrics.sum("quorate_raft_peer_match_index", (labels) => labels["To"] === id);
-  return reached === undefined ? undefined : Math.max(0, index - reached);
+  // A new leader counts 0 for a member until that has answered it.
+  return reached === undefined || (reached === 0 && !isSelf)
+    ? undefined
+    : Math.max(0, index - reached);
 }
 
 function problemsOf(

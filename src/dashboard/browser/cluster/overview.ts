@@ -23,14 +23,34 @@ export function showHealth({ members, problems }: ClusterView): void {
   show(found("problems"), ...problems.map(problemBox));
 }
 
-export function showMembers({ members, facts }: ClusterView): void {
+/** For a member that does not answer: leads to the same page on the others. */
+export function showSilence(view: ClusterView): void {
+  const links = view.members.flatMap(({ name, isSelf, clientUrl }) =>
+    isSelf || !isWeb(clientUrl)
+      ? []
+      : [
+          element(
+            "a",
+            { href: `${clientUrl}/dashboard${location.hash}` },
+            element("bdi", {}, name),
+          ),
+        ],
+  );
+  const remedy = links.length === 0 ? "See whether it runs." : "Go on at another member:";
+  const title = element("strong", {}, "This member does not answer, so this page is out of date");
+  const box = element("p", { class: "others" }, remedy, ...links);
+  show(found("problems"), element("div", { class: "problem critical" }, title, box));
+  showMembers(view);
+}
+
+export function showMembers({ members, facts, isSilent }: ClusterView): void {
   const self = members.find(({ isSelf }) => isSelf);
   const leader = members.find(({ role }) => role === "leader");
-  show(found("members"), ...members.map(memberRow));
+  show(found("members"), ...members.map((member) => memberRow(member, isSilent)));
   const knowsLags = leader === undefined || leader === self;
   show(
     found("members-note"),
-    knowsLags ? "" : "The leader's page tells how far others are behind.",
+    knowsLags || isSilent ? "" : "The leader's page tells how far others are behind.",
   );
   show(found("self"), `This member: ${self?.name ?? nothing}`);
   show(found("facts"), ...facts.map(([name, value]) => fact(name, value)));
@@ -58,30 +78,52 @@ function problemBox({ severity, title, remedy }: Problem): HTMLElement {
   );
 }
 
-function memberRow(member: MemberView): HTMLElement {
-  const { name, role, isSelf, connected, roundTripMs, lagEntries } = member;
+/** The colour of its dot, its role, and its round trip. */
+function stateOf(member: MemberView, isSilent: boolean): readonly [string, string, string] {
+  const { role, isSelf, connected, roundTripMs } = member;
+  if (isSilent) {
+    return isSelf ? ["critical", "unreachable", "this member"] : ["notice", "not known", nothing];
+  }
+  if (!connected) {
+    // Whether it follows anybody is not known. That a learner has no vote is.
+    return [
+      "critical",
+      role === "learner" ? "unreachable learner" : "unreachable",
+      "not connected",
+    ];
+  }
   const trip = roundTripMs === undefined ? "connected" : millisecondsText(roundTripMs);
+  return ["good", role, isSelf ? "this member" : trip];
+}
+
+function memberRow(member: MemberView, isSilent: boolean): HTMLElement {
+  const [dot, role, trip] = stateOf(member, isSilent);
+  const isLost = isSilent || (!member.connected && member.role === "leader");
+  const lagEntries = isLost ? undefined : member.lagEntries;
   return element(
     "tr",
     {},
     element(
       "th",
       { scope: "row" },
-      element("span", { class: `dot ${connected ? "good" : "critical"}`, "aria-hidden": "true" }),
-      element("bdi", { class: "member" }, name),
+      element("span", { class: `dot ${dot}`, "aria-hidden": "true" }),
+      element("bdi", { class: "member" }, member.name),
       addressOf(member),
     ),
-    element("td", {}, element("span", { class: `role ${role}` }, role)),
-    element("td", {}, isSelf ? "this member" : connected ? trip : "not connected"),
+    element("td", {}, element("span", { class: role === "leader" ? "leader" : "" }, role)),
+    element("td", {}, trip),
     element("td", { class: "number" }, lagEntries === undefined ? nothing : countText(lagEntries)),
   );
+}
+
+function isWeb(url: string | undefined): boolean {
+  return url !== undefined && /^https?:\/\//.test(url);
 }
 
 /** Links to another member's own dashboard. */
 function addressOf({ clientUrl, isSelf }: MemberView): HTMLElement {
   const text = clientUrl?.replace(/^https?:\/\//, "") ?? "not started yet";
-  const isWeb = clientUrl !== undefined && /^https?:\/\//.test(clientUrl);
-  return isWeb && !isSelf
+  return isWeb(clientUrl) && !isSelf
     ? element("a", { class: "address", href: `${clientUrl}/dashboard` }, text)
     : element("span", { class: "address" }, text);
 }

@@ -1,9 +1,9 @@
 // The form that creates a key.
 
-import { toBase64 } from "../bytes.ts";
-import { element } from "../dom.ts";
+import { textToBase64 } from "../bytes.ts";
+import { element, labelled, textInput } from "../dom.ts";
 import type { Gateway } from "../gateway.ts";
-import { rethrowForUser } from "./detail.ts";
+import { rethrowForUser } from "../questions.ts";
 import { Editor } from "./editor.ts";
 import { createPair } from "./pairs.ts";
 
@@ -16,28 +16,19 @@ export function creationForm(
   folder: string,
   onDone: (key: string | undefined) => void,
 ): HTMLElement {
-  const name = element("input", {
-    required: "",
-    autocomplete: "off",
-    autocapitalize: "none",
-    spellcheck: "false",
-  });
+  const name = textInput({ required: "", value: folder });
   const lifetime = element("input", {
     type: "number",
     min: "1",
     max: String(lifetimeSecondsMax),
     placeholder: "for ever",
   });
-  name.value = folder;
   const editor = new Editor({
     value: new Uint8Array(0),
-    fields: [
-      element("label", { class: "wide" }, "Key", name),
-      element("label", {}, "Lifetime, seconds", lifetime),
-    ],
+    fields: [labelled("Key", name, "wide"), labelled("Lifetime, seconds", lifetime)],
     onCancel: () => onDone(undefined),
     onSave: async (value) => {
-      const key = toBase64(new TextEncoder().encode(name.value));
+      const key = textToBase64(name.value);
       const seconds = lifetime.value === "" ? undefined : Number(lifetime.value);
       const outcome = await createPair(gateway, key, value, seconds).catch(rethrowForUser);
       if (!outcome.done) {
@@ -46,7 +37,10 @@ export function creationForm(
       onDone(key);
     },
   });
-  queueMicrotask(() => name.focus());
+  queueMicrotask(() => {
+    name.focus();
+    name.setSelectionRange(folder.length, folder.length);
+  });
   return element(
     "div",
     { class: "key-detail" },

@@ -1,12 +1,21 @@
 // The detail pane of a key: its metadata, value and history, and the forms that change it.
 
 import { fromBase64, keyText } from "../bytes.ts";
-import { element, fact, show } from "../dom.ts";
+import { button, element, fact, show } from "../dom.ts";
 import { countText, durationText, hexId, sizeText } from "../format.ts";
-import { failureText, type Gateway, isPassing } from "../gateway.ts";
+import { failureText, type Gateway } from "../gateway.ts";
+import { askToDelete, isAsking, rethrowForUser } from "../questions.ts";
 import { diffView } from "./diff-view.ts";
 import { Editor, mayReplace } from "./editor.ts";
-import { deletePair, type KeyValue, putPair, readPair, revisionOf } from "./pairs.ts";
+import {
+  type DeletedPair,
+  deletePair,
+  type KeyValue,
+  putPair,
+  readDeleted,
+  readPair,
+  revisionOf,
+} from "./pairs.ts";
 import { Revisions } from "./revisions.ts";
 import { valueView } from "./value-view.ts";
 
@@ -31,6 +40,8 @@ export class KeyDetail {
   readonly #notice = element("div", { role: "status" });
   readonly #body = element("div");
   #pair: KeyValue | undefined;
+  /** Set once it is known that a missing key has a history. */
+  #deleted: DeletedPair | undefined;
   /** Stays open through changes of the key, once the user has asked for it. */
   #revisions: Revisions | undefined;
   #editor: Editor | undefined;
@@ -56,14 +67,15 @@ export class KeyDetail {
     this.#refreshLease();
   }
 
-  /** Shows changes by other clients, without discarding an open editor. */
+  /** Shows changes by other clients, but not under an open editor or question. */
   async refresh(): Promise<void> {
     const { gateway } = this.#options;
     const known = this.#pair;
     if (this.#state !== "shown") {
       return this.#state === "failed" ? this.load() : undefined;
     }
-    const isShown = (): boolean => this.#pair === known && this.#editor === undefined;
+    const isShown = (): boolean =>
+      this.#pair === known && this.#editor === undefined && !isAsking(this.#notice);
     if (isShown() && (await revisionOf(gateway, this.key)) !== known?.mod_revision) {
       const pair = await readPair(gateway, this.key);
       // The user may have opened the editor meanwhile.
@@ -98,13 +110,15 @@ export class KeyDetail {
 
   #show(pair: KeyValue | undefined): void {
     this.#pair = pair;
+    this.#deleted = undefined;
     this.#editor = undefined;
     this.#state = "shown";
     this.#notice.replaceChildren();
     if (pair === undefined) {
-      this.#revisions = undefined;
       this.#body.replaceChildren(element("p", { class: "quiet" }, "This key does not exist."));
       this.element.replaceChildren(this.#heading([]), this.#notice, this.#body);
+      // Without it the key is still shown as missing.
+      this.#showDeletion().catch(() => undefined);
       return;
     }
     const value = fromBase64(pair.value ?? "");
@@ -119,11 +133,32 @@ export class KeyDetail {
       fact("Lease", this.#lease),
     );
     this.#body.replaceChildren(...valueView(value));
+    this.#followHistory(pair);
+    this.element.replaceChildren(this.#heading(this.#actions()), facts, this.#notice, this.#body);
+  }
+
+  async #showDeletion(): Promise<void> {
+    const deleted = await readDeleted(this.#options.gateway, this.key);
+    if (this.#pair !== undefined || this.#editor !== undefined) {
+      return;
+    }
+    this.#deleted = deleted;
+    if (deleted === undefined) {
+      this.#revisions = undefined;
+      return;
+    }
+    const text = `This key does not exist. It was deleted at revision ${countText(deleted.deletedAt)}.`;
+    const history = button("History", () => this.#showHistory());
+    this.#body.replaceChildren(element("p", { class: "quiet" }, text));
+    this.#followHistory(deleted.last);
+    this.element.replaceChildren(this.#heading([history]), this.#notice, this.#body);
+  }
+
+  #followHistory(newest: KeyValue): void {
     if (this.#revisions !== undefined) {
       this.#body.append(this.#revisions.element);
-      void this.#revisions.follow(pair);
+      void this.#revisions.follow(newest);
     }
-    this.element.replaceChildren(this.#heading(this.#actions()), facts, this.#notice, this.#body);
   }
 
   #heading(actions: readonly HTMLElement[]): HTMLElement {
@@ -137,30 +172,26 @@ export class KeyDetail {
   }
 
   #actions(): HTMLElement[] {
-    const button = (text: string, act: () => void): HTMLElement => {
-      const made = element("button", { type: "button" }, text);
-      made.addEventListener("click", act);
-      return made;
-    };
     const history = button("History", () => this.#showHistory());
     return this.#options.canChange
       ? [
           button("Edit", () => this.#edit(fromBase64(this.#pair?.value ?? ""))),
           history,
-          button("Delete", () => this.#askToDelete()),
+          button("Delete", () => this.#askToDelete(this.#pair?.mod_revision)),
         ]
       : [history];
   }
 
   #showHistory(): void {
-    if (this.#pair === undefined) {
+    const newest = this.#pair ?? this.#deleted?.last;
+    if (newest === undefined) {
       return;
     }
     if (this.#revisions === undefined) {
       const onRestore = this.#options.canChange
         ? (value: Uint8Array) => this.#edit(value)
         : undefined;
-      this.#revisions = new Revisions(this.#options.gateway, this.#pair, onRestore);
+      this.#revisions = new Revisions(this.#options.gateway, newest, onRestore);
       void this.#revisions.load();
     }
     this.#body.append(this.#revisions.element);
@@ -231,44 +262,26 @@ export class KeyDetail {
     );
   }
 
-  #askToDelete(): void {
-    const sure = element("button", { type: "button", class: "danger" }, "Delete this key");
-    const cancel = element("button", { type: "button" }, "Cancel");
-    sure.addEventListener("click", () => {
-      this.#delete().catch((error: unknown) => this.#showError(error));
+  /** Without a revision it is deleted whatever it has become: a busy key never keeps one. */
+  #askToDelete(revision: string | undefined): void {
+    const reason =
+      "Somebody has changed this key meanwhile. This is its value; nothing was deleted.";
+    askToDelete(this.#notice, {
+      ...(revision ? { label: "Delete this key" } : { label: "Delete it anyway", reason }),
+      onYes: () => this.#delete(revision),
+      onNo: () => this.#notice.replaceChildren(),
     });
-    cancel.addEventListener("click", () => this.#notice.replaceChildren());
-    this.#notice.replaceChildren(element("div", { class: "actions" }, sure, cancel));
-    cancel.focus();
   }
 
-  async #delete(): Promise<void> {
+  async #delete(revision: string | undefined): Promise<void> {
     const { gateway, onChanged } = this.#options;
-    const expected = this.#pair?.mod_revision ?? "0";
-    const outcome = await deletePair(gateway, this.key, expected).catch(rethrowForUser);
+    const outcome = await deletePair(gateway, this.key, revision);
     if (outcome.done || outcome.current === undefined) {
       onChanged();
       this.#show(undefined);
-      return;
+    } else {
+      this.#show(outcome.current);
+      this.#askToDelete(undefined);
     }
-    this.#show(outcome.current);
-    this.#notice.replaceChildren(
-      element(
-        "p",
-        { class: "problem warning" },
-        "Somebody has changed this key meanwhile. This is its value; nothing was deleted.",
-      ),
-    );
   }
-
-  #showError(error: unknown): void {
-    const text = error instanceof Error ? error.message : "";
-    this.#notice.replaceChildren(element("p", { class: "problem critical" }, text));
-  }
-}
-
-/** Rethrows a failed change with a message for the user. */
-export function rethrowForUser(error: unknown): never {
-  const doubt = isPassing(error) ? " The change may have been made, or may still be made." : "";
-  throw new Error(failureText(error) + doubt);
 }

@@ -1,8 +1,8 @@
 // The form that edits a value: as text, or as hex if it is binary.
 
 import { fromHex, hexText, textOf, toBase64 } from "../bytes.ts";
-import { element } from "../dom.ts";
-import { compactJson, formattedJson } from "./json-text.ts";
+import { button, element } from "../dom.ts";
+import { compactJson, formattedJson, jsonFault, looksLikeJson } from "./json-text.ts";
 
 export interface EditorOptions {
   readonly value: Uint8Array;
@@ -11,36 +11,50 @@ export interface EditorOptions {
   readonly onCancel: () => void;
   /** Fields above that of the value. */
   readonly fields?: readonly HTMLElement[];
+  /** Whether nothing but JSON can be saved. */
+  readonly needsJson?: () => boolean;
 }
 
 export class Editor {
   readonly element: HTMLFormElement;
   readonly #text = element("textarea", {
     "aria-label": "Value",
+    placeholder: "Value",
     spellcheck: "false",
     autocapitalize: "none",
     rows: "12",
   });
   readonly #state = element("p", { class: "quiet", role: "status" });
+  readonly #save = element("button", { class: "primary" }, "Save");
+  /** A button of its own, so that no double click saves broken JSON. */
+  readonly #saveAnyway = button("Save anyway", () => {
+    this.#confirmed = this.#text.value;
+    this.element.requestSubmit();
+  });
+  readonly #options: EditorOptions;
   readonly #form: ValueForm;
+  /** The text that the user wants saved although it is no JSON. */
+  #confirmed: string | undefined;
 
-  constructor({ value, onSave, onCancel, fields = [] }: EditorOptions) {
+  constructor(options: EditorOptions) {
+    const { value, onCancel, fields = [] } = options;
+    this.#options = options;
     this.#form = formOf(value);
     this.#text.defaultValue = this.#form.text;
-    const save = element("button", { class: "primary" }, "Save");
-    const cancel = element("button", { type: "button" }, "Cancel");
+    this.#saveAnyway.hidden = true;
+    const buttons = [this.#saveAnyway, this.#save, button("Cancel", onCancel)];
     this.element = element(
       "form",
       { class: "editor" },
       ...fields,
       this.#text,
       this.#state,
-      element("div", { class: "actions" }, save, cancel),
+      element("div", { class: "actions" }, ...buttons),
     );
-    cancel.addEventListener("click", onCancel);
-    this.#text.addEventListener("input", () =>
-      this.#showStatus(this.#form.warning(this.#text.value)),
-    );
+    this.#text.addEventListener("input", () => {
+      this.#saveAnyway.hidden = true;
+      this.#showStatus(this.#form.warning(this.#text.value));
+    });
     this.element.addEventListener("keydown", (event) => {
       if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
         this.element.requestSubmit();
@@ -48,18 +62,33 @@ export class Editor {
     });
     this.element.addEventListener("submit", (event) => {
       event.preventDefault();
-      const bytes = this.#form.bytes(this.#text.value);
-      if (bytes !== undefined && !save.disabled) {
-        save.disabled = true;
-        this.#showStatus("Saving…");
-        onSave(toBase64(bytes))
-          .then(() => this.#showStatus(""))
-          .catch((error: unknown) => this.#showStatus(error instanceof Error ? error.message : ""))
-          .finally(() => {
-            save.disabled = false;
-          });
-      }
+      this.#submit();
     });
+  }
+
+  #submit(): void {
+    const text = this.#text.value;
+    const bytes = this.#form.bytes(text);
+    if (bytes === undefined || this.#save.disabled) {
+      return;
+    }
+    const needsJson = this.#options.needsJson?.() === true;
+    const isDoubtful = this.#form.warning(text) !== "" && text !== this.#confirmed;
+    const fault = needsJson || isDoubtful ? jsonFault(new TextDecoder().decode(bytes)) : undefined;
+    this.#saveAnyway.hidden = fault === undefined || needsJson;
+    if (fault !== undefined) {
+      this.#showStatus(`This is not valid JSON, and was not saved: ${fault}`);
+      return;
+    }
+    this.#save.disabled = true;
+    this.#showStatus("Saving…");
+    this.#options
+      .onSave(toBase64(bytes))
+      .then(() => this.#showStatus(""))
+      .catch((error: unknown) => this.#showStatus(error instanceof Error ? error.message : ""))
+      .finally(() => {
+        this.#save.disabled = false;
+      });
   }
 
   focus(): void {
@@ -73,8 +102,8 @@ export class Editor {
 
 /** Whether an editor inside of `parent` has changes that are not saved. */
 export function hasUnsavedChanges(parent: Element): boolean {
-  const text = parent.querySelector<HTMLTextAreaElement>(".editor textarea");
-  return text !== null && text.value !== text.defaultValue;
+  const fields = parent.querySelectorAll<HTMLTextAreaElement>(".editor :is(textarea, input)");
+  return [...fields].some(({ value, defaultValue }) => value !== defaultValue);
 }
 
 /** Whether there are no unsaved changes, or the user agrees to discard them. */
@@ -112,7 +141,9 @@ function formOf(value: Uint8Array): ValueForm {
       const stored = isCompact ? (compactJson(edited) ?? edited) : edited;
       return new TextEncoder().encode(isCrLf ? stored.replaceAll("\n", "\r\n") : stored);
     },
-    warning: (edited) =>
-      json !== undefined && formattedJson(edited) === undefined ? "This is not valid JSON." : "",
+    warning: (edited) => {
+      const meansJson = json !== undefined || (!looksLikeJson(text) && looksLikeJson(edited));
+      return meansJson && jsonFault(edited) !== undefined ? "This is not valid JSON." : "";
+    },
   };
 }

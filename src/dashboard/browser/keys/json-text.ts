@@ -15,17 +15,24 @@ export function compactJson(text: string): string | undefined {
   return isStructure(text) ? joined(text, false) : undefined;
 }
 
-/** Bare numbers and literals count as plain text. */
-function isStructure(text: string): boolean {
-  if (!/^\s*[[{]/.test(text)) {
-    return false;
-  }
+/** What is wrong with it, in the browser's words; undefined for valid JSON. */
+export function jsonFault(text: string): string | undefined {
   try {
     JSON.parse(text);
-    return true;
-  } catch {
-    return false;
+    return undefined;
+  } catch (error) {
+    return (error as Error).message;
   }
+}
+
+/** Whether it begins as a JSON structure would, and not as "[section]" does. */
+export function looksLikeJson(text: string): boolean {
+  return /^\s*(?:\{|\[\s*["[{])/.test(text);
+}
+
+/** Bare numbers and literals count as plain text. */
+function isStructure(text: string): boolean {
+  return /^\s*[[{]/.test(text) && jsonFault(text) === undefined;
 }
 
 function joined(text: string, isSpread: boolean): string {

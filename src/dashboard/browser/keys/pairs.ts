@@ -1,6 +1,7 @@
 // Reads and writes keys. Each write is a compare-and-swap on the revision that was read, so it
 // never overwrites another client's change.
 
+import type { Deletion } from "../../data/replies.ts";
 import { type Gateway, isPassing } from "../gateway.ts";
 
 /** Of kv/range; the gateway leaves out what is zero or empty, and writes 64 bits as text. */
@@ -47,6 +48,19 @@ export async function readPair(
   return (await gateway.call<RangeReply>("kv/range", range)).kvs?.[0];
 }
 
+export interface DeletedPair {
+  readonly deletedAt: number;
+  /** What the key was before. */
+  readonly last: KeyValue;
+}
+
+/** Undefined for a key that exists, never did, or whose deletion is compacted. */
+export async function readDeleted(gateway: Gateway, key: string): Promise<DeletedPair | undefined> {
+  const { revision } = await gateway.ask<Deletion>("deletion", { key });
+  const last = revision === undefined ? undefined : await readPair(gateway, key, revision - 1);
+  return last && { deletedAt: revision as number, last };
+}
+
 /** When the key was last changed, without its value; undefined where there is none. */
 export async function revisionOf(gateway: Gateway, key: string): Promise<string | undefined> {
   const range = { key, keys_only: true, serializable: true };
@@ -91,11 +105,16 @@ async function put(
   return (outcome.current.value ?? "") === request.value ? { done: true } : outcome;
 }
 
-export function deletePair(
+/** Without `expectedRevision` it deletes whatever the key has become. */
+export async function deletePair(
   gateway: Gateway,
   key: string,
-  expectedRevision: string,
+  expectedRevision: string | undefined,
 ): Promise<Outcome> {
+  if (expectedRevision === undefined) {
+    await gateway.call("kv/deleterange", { key });
+    return { done: true };
+  }
   return change(gateway, key, expectedRevision, { request_delete_range: { key } });
 }
 

@@ -7,9 +7,20 @@ import { failureText, type Gateway } from "../gateway.ts";
 import { clockText, countText } from "../format.ts";
 import type { TreeLine } from "./tree.ts";
 
-const rowsMax = 200;
+const pageRows = 200;
 /** A search that scans no more keys than this is repeated when keys change. */
 const quickKeysMax = 20_000;
+
+/** How far a search has come. */
+interface Progress {
+  readonly found: KeyRow[];
+  /** Where the keys that begin with the text go on, and then all keys; undefined at their end. */
+  afterPrefixed: string | undefined;
+  after: string | undefined;
+  /** Keys that begin with the text. */
+  prefixedCount: number;
+  examined: number;
+}
 
 export class KeySearch {
   hasFailed = false;
@@ -17,8 +28,9 @@ export class KeySearch {
   readonly #gateway: Gateway;
   readonly #onChange: () => void;
   #found: readonly KeyRow[] = [];
-  /** Keys scanned by the last finished run; undefined before. */
-  #examined: number | undefined;
+  /** Of the last run that has finished; undefined before, and after a failure. */
+  #finished: Progress | undefined;
+  #wantedRows = pageRows;
   #state = "Searching…";
   /** The number of the current run; a new run cancels the previous one. */
   #run = 0;
@@ -34,49 +46,66 @@ export class KeySearch {
   }
 
   get isQuick(): boolean {
-    return this.#examined !== undefined && this.#examined <= quickKeysMax;
+    return this.hasFailed || (this.#finished?.examined ?? Infinity) <= quickKeysMax;
   }
 
-  /** The results of a quick run stay until the next run has finished. */
-  async run(): Promise<void> {
+  /** From the beginning. The results of a quick run stay until the next run has finished. */
+  run(): Promise<void> {
+    return this.#go({ found: [], afterPrefixed: "", after: "", prefixedCount: 0, examined: 0 });
+  }
+
+  /** Finds another page. */
+  async more(): Promise<void> {
+    if (this.#finished !== undefined) {
+      this.#wantedRows = this.#finished.found.length + pageRows;
+      await this.#go({ ...this.#finished, found: [...this.#finished.found] });
+    }
+  }
+
+  async #go(progress: Progress): Promise<void> {
     const run = ++this.#run;
     const showsProgress = !this.isQuick;
-    const found: KeyRow[] = [];
     const say = (state: string): void => {
-      if (run === this.#run) {
-        [this.#found, this.#state] = [found, state];
-        this.#onChange();
-      }
+      [this.#found, this.#state] = [progress.found, state];
+      this.#onChange();
     };
     try {
-      const prefix = new TextEncoder().encode(this.#text);
-      const first = { prefix: toBase64(prefix), limit: rowsMax };
-      const level = await this.#gateway.ask<KeyLevel>("keys", first);
-      found.push(...level.rows.filter((row) => "key" in row));
-      let after: string | undefined = "";
-      let examined = 0;
-      while (after !== undefined && found.length < rowsMax) {
+      while (progress.after !== undefined && progress.found.length < this.#wantedRows) {
         if (showsProgress) {
-          say(`Searching… ${countText(examined)} keys looked at`);
+          say(`Searching… ${countText(progress.examined)} keys looked at`);
         }
-        const request = { text: this.#text, after, limit: rowsMax - found.length };
-        const reply: FoundKeys = await this.#gateway.ask<FoundKeys>("search", request);
+        await this.#step(progress);
         if (run !== this.#run) {
           return;
         }
-        // Prefix matches are already listed.
-        found.push(...reply.rows.filter(({ key }) => !beginsWith(fromBase64(key), prefix)));
-        examined += reply.examined;
-        after = reply.next;
       }
-      [this.#examined, this.hasFailed] = [examined, false];
-      const isCut = after !== undefined || level.left > 0;
-      const text = summary(found.length, isCut, level.rows.length + level.left);
+      [this.#finished, this.hasFailed] = [progress, false];
+      const text = summary(progress);
       say(this.isQuick ? text : `${text} (as of ${clockText(Date.now())})`);
     } catch (error) {
-      [this.#examined, this.hasFailed] = [0, true];
-      say(failureText(error));
+      if (run === this.#run) {
+        [this.#finished, this.hasFailed] = [undefined, true];
+        say(failureText(error));
+      }
     }
+  }
+
+  async #step(progress: Progress): Promise<void> {
+    const { found, afterPrefixed, after } = progress;
+    const prefix = new TextEncoder().encode(this.#text);
+    const limit = Math.min(pageRows, this.#wantedRows - found.length);
+    if (afterPrefixed !== undefined) {
+      const request = { prefix: toBase64(prefix), after: afterPrefixed, limit };
+      const { rows, left, next } = await this.#gateway.ask<KeyLevel>("keys", request);
+      found.push(...rows.filter((row) => "key" in row));
+      [progress.afterPrefixed, progress.prefixedCount] = [next, found.length + left];
+      return;
+    }
+    const reply = await this.#gateway.ask<FoundKeys>("search", { text: this.#text, after, limit });
+    // Prefix matches are already listed.
+    found.push(...reply.rows.filter(({ key }) => !beginsWith(fromBase64(key), prefix)));
+    progress.examined += reply.examined;
+    progress.after = reply.next;
   }
 
   get lines(): readonly TreeLine[] {
@@ -84,7 +113,11 @@ export class KeySearch {
       const text = keyText(fromBase64(row.key));
       return { kind: "key", path: row.key, depth: 1, text, row };
     });
-    return [{ kind: "note", path: "", depth: 1, text: this.#state }, ...lines];
+    const more: TreeLine[] =
+      this.#finished?.after === undefined
+        ? []
+        : [{ kind: "more", path: "", depth: 1, text: "Show more" }];
+    return [{ kind: "note", path: "", depth: 1, text: this.#state }, ...lines, ...more];
   }
 }
 
@@ -92,11 +125,13 @@ function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   return prefix.every((byte, at) => key[at] === byte);
 }
 
-function summary(count: number, isCut: boolean, beginningCount: number): string {
+function summary({ found: { length: count }, after, prefixedCount }: Progress): string {
   if (count === 0) {
     return "No key contains that.";
   }
   const beginning =
-    beginningCount > count ? ` of ${countText(beginningCount)} that begin with it` : "";
-  return isCut ? `The first ${countText(count)}${beginning}` : `${countText(count)} found`;
+    prefixedCount > count ? ` of ${countText(prefixedCount)} that begin with it` : "";
+  return after === undefined
+    ? `${countText(count)} found`
+    : `The first ${countText(count)}${beginning}`;
 }

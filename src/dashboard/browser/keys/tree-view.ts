@@ -1,7 +1,7 @@
 // Shows the lines of a tree, and moves through them by mouse, touch and the arrow keys.
 
 import { fromBase64, previewText } from "../bytes.ts";
-import { element, show } from "../dom.ts";
+import { element, nameElement, show } from "../dom.ts";
 import { countText } from "../format.ts";
 import type { TreeLine } from "./tree.ts";
 
@@ -111,7 +111,7 @@ export class TreeView {
         ...(isOpen === undefined ? {} : { "aria-expanded": String(isOpen) }),
         ...(kind === "key" ? { "aria-selected": String(isSelected) } : {}),
       },
-      element("bdi", { class: "name" }, text === "" ? "(no name)" : text),
+      kind === "note" ? element("bdi", { class: "name" }, text) : nameElement(text || "(no name)"),
       ...(row?.value === undefined
         ? []
         : [element("bdi", { class: "preview" }, previewText(fromBase64(row.value)))]),

@@ -29,6 +29,7 @@ export function valueView(value: Uint8Array, sizeBytes = value.length): readonly
   const choose = (format: Format, end = shownMax): void => {
     const whole = format === "Hex" ? value : ((format === "JSON" ? json : text) ?? "");
     const shown = whole.slice(0, end);
+    box.classList.toggle("hex", format === "Hex");
     if (typeof shown !== "string") {
       box.replaceChildren(hexDump(shown));
     } else {

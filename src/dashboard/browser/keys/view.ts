@@ -1,13 +1,14 @@
 // The keys view: the tree or the search results on one side, the selected key on the other.
 
+import { decodeName, encodeName } from "../address.ts";
 import { fromBase64, textOf } from "../bytes.ts";
 import { found } from "../dom.ts";
 import type { Gateway } from "../gateway.ts";
+import { Panes } from "../panes.ts";
 import type { UserPermissions } from "../permissions.ts";
 import type { View } from "../views.ts";
 import { creationForm } from "./creation.ts";
 import { KeyDetail } from "./detail.ts";
-import { hasUnsavedChanges, mayReplace } from "./editor.ts";
 import { KeySearch } from "./search.ts";
 import { KeyTree, type TreeLine } from "./tree.ts";
 import { TreeView } from "./tree-view.ts";
@@ -17,14 +18,14 @@ const typingPauseMs = 200;
 const delimiterName = "quorate-delimiter";
 const delimiterDefault = "/";
 const otherDelimiter = ":";
+const creationPlace = "?new";
 
 export class KeysView implements View {
   readonly #gateway: Gateway;
   readonly #permissions: UserPermissions;
-  readonly #section = found("keys");
   readonly #searchField = found("search") as HTMLInputElement;
   readonly #delimiterField = found("delimiter") as HTMLInputElement;
-  readonly #panel = found("keys-key");
+  readonly #panes = new Panes("keys", (place) => this.#open(place));
   readonly #tree: KeyTree;
   readonly #treeView: TreeView;
   #search: KeySearch | undefined;
@@ -49,19 +50,12 @@ export class KeysView implements View {
       localStorage.setItem(delimiterName, this.#delimiterField.value);
       void this.#begin();
     });
-    found("new-key").addEventListener("click", () => this.#create());
-    found("keys-back").addEventListener("click", () => this.#visit(undefined));
-    window.addEventListener("popstate", ({ state }) => this.#follow(state));
-    window.addEventListener("beforeunload", (event) => {
-      if (hasUnsavedChanges(this.#panel)) {
-        event.preventDefault();
-      }
-    });
+    found("new-key").addEventListener("click", () => this.#panes.visit(creationPlace));
   }
 
   async start(): Promise<void> {
     found("new-key").hidden = this.#permissions.write.length === 0;
-    this.#follow(history.state);
+    this.#panes.start();
     if (this.#isBegun) {
       // Folders stay expanded while another view is shown.
       await this.#reload();
@@ -76,6 +70,14 @@ export class KeysView implements View {
       this.#delimiterField.value = otherDelimiter;
       await this.#begin();
     }
+  }
+
+  follow(): void {
+    this.#panes.follow();
+  }
+
+  stop(): void {
+    this.#search?.stop();
   }
 
   async refresh(revision: string): Promise<void> {
@@ -118,9 +120,9 @@ export class KeysView implements View {
 
   async #choose(line: TreeLine): Promise<void> {
     if (line.kind === "key") {
-      this.#visit(line.path);
+      this.#panes.visit(placeOf(line.path));
     } else if (line.kind === "more") {
-      await this.#tree.more(line.path);
+      await (this.#search?.more() ?? this.#tree.more(line.path));
     } else if (line.isOpen === true) {
       this.#tree.close(line.path);
     } else {
@@ -130,58 +132,30 @@ export class KeysView implements View {
     this.#show();
   }
 
-  #visit(key: string | undefined): void {
-    if (mayReplace(this.#panel)) {
-      history.pushState({ key }, "");
-      this.#open(key);
-    }
-  }
-
-  /** Shows the key of a history entry. An open editor stays if the entry names no key. */
-  #follow(state: unknown): void {
-    const key = keyOf(state);
-    const isOther = key !== undefined && key !== this.#detail?.key;
-    if (isOther ? mayReplace(this.#panel) : !hasUnsavedChanges(this.#panel)) {
-      this.#open(key);
-    }
-  }
-
-  /** Shows a key beside the tree, or on a phone in its place; none without `key`. */
-  #open(key: string | undefined): void {
-    this.#detail = undefined;
-    this.#panel.replaceChildren();
-    this.#section.classList.toggle("has-key", key !== undefined);
-    if (key !== undefined) {
-      this.#detail = new KeyDetail(key, {
-        gateway: this.#gateway,
-        canChange: this.#permissions.mayChange(fromBase64(key)),
-        onChanged: () => void this.#reload(),
-      });
-      this.#panel.append(this.#detail.element);
-      void this.#detail.load();
-    }
+  #open(place: string): HTMLElement | undefined {
+    const key = /^\/./s.test(place) ? decodeName(place.slice(1)) : undefined;
+    this.#detail =
+      key === undefined
+        ? undefined
+        : new KeyDetail(key, {
+            gateway: this.#gateway,
+            canChange: this.#permissions.mayChange(fromBase64(key)),
+            onChanged: () => void this.#reload(),
+          });
+    void this.#detail?.load();
     this.#show();
+    const isCreating = place === creationPlace && this.#permissions.write.length > 0;
+    return isCreating ? this.#creationForm() : this.#detail?.element;
   }
 
-  #create(): void {
-    if (!mayReplace(this.#panel)) {
-      return;
-    }
-    const folder = textOf(fromBase64(this.#folder)) ?? "";
-    history.pushState({}, "");
-    this.#open(undefined);
-    this.#section.classList.add("has-key");
-    this.#panel.append(
-      creationForm(this.#gateway, folder, (key) => {
-        history.replaceState(key === undefined ? {} : { key }, "");
-        this.#open(key);
-        void this.#reload();
-      }),
-    );
+  #creationForm(): HTMLElement {
+    return creationForm(this.#gateway, textOf(fromBase64(this.#folder)) ?? "", (key) => {
+      this.#panes.replace(key === undefined ? "" : placeOf(key));
+      void this.#reload();
+    });
   }
 }
 
-function keyOf(state: unknown): string | undefined {
-  const key = (state as { readonly key?: unknown } | null)?.key;
-  return typeof key === "string" ? key : undefined;
+function placeOf(key: string): string {
+  return `/${encodeName(key)}`;
 }

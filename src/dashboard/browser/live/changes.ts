@@ -1,8 +1,8 @@
 // The changes view: a live list of events below a prefix, the newest first.
 
 import { fromBase64, keyText, previewText } from "../bytes.ts";
-import { element, found, show } from "../dom.ts";
-import { clockText, countText } from "../format.ts";
+import { element, found, nameElement, show } from "../dom.ts";
+import { clockText, countOf, countText } from "../format.ts";
 import { failureText, type Gateway } from "../gateway.ts";
 import type { UserPermissions } from "../permissions.ts";
 import type { View } from "../views.ts";
@@ -21,6 +21,8 @@ export class ChangesView implements View {
   readonly #pauseButton = found("changes-pause");
   /** A string marks a gap. */
   #changes: (Change | string)[] = [];
+  /** Older changes, for which the list had no room. */
+  #droppedCount = 0;
   #feed: AbortController | undefined;
   #typing: ReturnType<typeof setTimeout> | undefined;
   #showing: ReturnType<typeof setTimeout> | undefined;
@@ -36,7 +38,7 @@ export class ChangesView implements View {
     this.#prefix.addEventListener("input", () => {
       clearTimeout(this.#typing);
       this.#typing = setTimeout(() => {
-        this.#changes = [];
+        [this.#changes, this.#droppedCount] = [[], 0];
         this.#follow();
       }, typingPauseMs);
     });
@@ -71,7 +73,7 @@ export class ChangesView implements View {
   }
 
   clear(): void {
-    this.#changes = [];
+    [this.#changes, this.#droppedCount] = [[], 0];
     this.#show();
   }
 
@@ -109,7 +111,9 @@ export class ChangesView implements View {
     if (this.#missed !== undefined) {
       this.#missed += changes.length;
     }
-    this.#changes = [...changes.toReversed(), ...this.#changes].slice(0, keptChanges);
+    const all = [...changes.toReversed(), ...this.#changes];
+    this.#changes = all.slice(0, keptChanges);
+    this.#droppedCount += all.slice(keptChanges).filter((each) => typeof each !== "string").length;
     // A watch outlives its token, and a hidden page does not check whether that is still valid.
     this.#hasUnshown ||= document.hidden;
     if (!this.#hasUnshown) {
@@ -128,6 +132,9 @@ export class ChangesView implements View {
     );
     if (missed === undefined || this.#changes.length === 0) {
       show(this.#list, ...this.#changes.map(changeRow));
+      const dropped = countOf(this.#droppedCount, "older change");
+      show(found("changes-dropped"), `Not shown: ${dropped}. A prefix narrows the list.`);
+      found("changes-dropped").hidden = this.#droppedCount === 0;
       found("no-changes").hidden = this.#changes.length > 0;
     }
   }
@@ -150,7 +157,7 @@ function changeRow(change: Change | string): HTMLElement {
       { type: "button", class: "row", "data-key": key },
       element("time", { class: "quiet" }, clockText(atMs)),
       element("span", { class: `kind ${kind}` }, kind),
-      element("bdi", { class: "name" }, keyText(fromBase64(key))),
+      nameElement(keyText(fromBase64(key))),
       element("bdi", { class: "preview" }, previewText(fromBase64(value))),
       element("span", { class: "count" }, countText(revision)),
     ),

@@ -27,21 +27,26 @@ export class LeasesView implements View {
   }
 
   async refresh(): Promise<void> {
-    const { leases, count, queues, isWhole } = await this.#gateway.ask<Leases>("leases");
+    const reply = await this.#gateway.ask<Leases>("leases");
+    const { leases, count, queues, isWhole, mayLackQueues = false } = reply;
     const sorted = queues.toSorted((a, b) => compareNames(nameOf(a), nameOf(b)));
     const instances = instancesOf(leases);
     const serving = new Set(instances.map(({ lease }) => lease));
     const others = leases.filter((lease) => !lease.contends && !serving.has(lease));
-    showRows("locks", sorted.filter((queue) => !isElection(queue)).map(queueRow), isWhole);
-    showRows("elections", sorted.filter(isElection).map(queueRow), isWhole);
+    showRows("locks", sorted.filter((queue) => !isElection(queue)).map(queueRow), !mayLackQueues);
+    showRows("elections", sorted.filter(isElection).map(queueRow), !mayLackQueues);
     showRows("services", instances.map(instanceRow), isWhole);
     showRows("other-leases", others.map(leaseRow), isWhole);
     const looked =
       leases.length < count
         ? `Of ${countOf(count, "lease")}, the ${countText(leases.length)} that end first are looked at.`
         : "Of a lease with many keys, only some are looked at.";
-    show(found("leases-note"), `These lists may lack something. ${looked}`);
-    found("leases-note").hidden = isWhole;
+    const notes = [
+      ...(mayLackQueues ? ["Not all locks and elections could be listed."] : []),
+      ...(isWhole ? [] : [`The services and other leases may lack something. ${looked}`]),
+    ];
+    show(found("leases-note"), notes.join(" "));
+    found("leases-note").hidden = notes.length === 0;
   }
 }
 

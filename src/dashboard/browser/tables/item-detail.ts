@@ -1,7 +1,7 @@
 // Shows one item, and creates, changes or deletes it.
 
 import { fromBase64 } from "../bytes.ts";
-import { element } from "../dom.ts";
+import { button, element } from "../dom.ts";
 import { failureText, type Gateway, isPassing } from "../gateway.ts";
 import { Editor } from "../keys/editor.ts";
 import { colouredJson } from "../keys/value-view.ts";
@@ -110,6 +110,7 @@ export class ItemDetail {
     };
     const editor = new Editor({
       value: new TextEncoder().encode(itemText(table, shown)),
+      needsJson: () => true,
       onCancel: () => (loaded === undefined ? this.element.replaceChildren() : this.#show(loaded)),
       onSave: async (value) => {
         const item = parseItem(new TextDecoder().decode(fromBase64(value)));
@@ -157,10 +158,4 @@ export class ItemDetail {
 
 function writeFailureText(error: unknown): string {
   return `${failureText(error)}${isPassing(error) ? " The change may have been made." : ""}`;
-}
-
-function button(name: string, onClick: () => void, kind = ""): HTMLElement {
-  const made = element("button", { type: "button", class: kind }, name);
-  made.addEventListener("click", onClick);
-  return made;
 }

@@ -1,10 +1,11 @@
 // The view of DynamoDB's tables: those that the user may read, beside the chosen one. It is a
 // client of DynamoDB's API like any other.
 
-import { element, found, show } from "../dom.ts";
+import { element, found, nameElement, show } from "../dom.ts";
 import { countOf } from "../format.ts";
 import { failureText, type Gateway } from "../gateway.ts";
-import { hasUnsavedChanges, mayReplace } from "../keys/editor.ts";
+import { hasUnsavedChanges } from "../keys/editor.ts";
+import { Panes } from "../panes.ts";
 import type { UserPermissions } from "../permissions.ts";
 import type { View } from "../views.ts";
 import { describeTable, TableDetail } from "./table-detail.ts";
@@ -17,10 +18,11 @@ interface TableNames {
 export class TablesView implements View {
   readonly #gateway: Gateway;
   readonly #permissions: UserPermissions;
-  readonly #section = found("tables");
   readonly #search = found("tables-search") as HTMLInputElement;
   readonly #list = found("tables-list");
-  readonly #panel = found("tables-key");
+  readonly #panes = new Panes("tables", (place) => this.#open(place));
+  /** Holds the chosen table, which keeps its query and page while another view is shown. */
+  readonly #panel = element("div");
   #names: readonly string[] = [];
   #chosen: string | undefined;
   #detail: TableDetail | undefined;
@@ -31,23 +33,27 @@ export class TablesView implements View {
     this.#gateway = gateway;
     this.#permissions = permissions;
     this.#search.addEventListener("input", () => this.#showNames());
-    found("tables-reload").addEventListener("click", () => void this.start());
-    found("tables-back").addEventListener("click", () => this.#section.classList.remove("has-key"));
+    found("tables-reload").addEventListener("click", () => {
+      void this.#loadNames();
+      void this.#loadChosen();
+    });
     this.#list.addEventListener("click", ({ target }) => {
       const name = (target as Element).closest<HTMLElement>("[data-name]")?.dataset["name"];
-      if (name !== undefined && (name === this.#chosen || mayReplace(this.#panel))) {
-        this.#open(name);
-      }
-    });
-    window.addEventListener("beforeunload", (event) => {
-      if (hasUnsavedChanges(this.#panel)) {
-        event.preventDefault();
+      if (name === this.#chosen) {
+        void this.#loadChosen();
+      } else if (name !== undefined) {
+        this.#panes.visit(`/${name}`);
       }
     });
   }
 
   async start(): Promise<void> {
-    await Promise.all([this.#loadNames(), this.#loadChosen()]);
+    this.#panes.start();
+    await this.#loadNames();
+  }
+
+  follow(): void {
+    this.#panes.follow();
   }
 
   /** What is shown stays until the user reloads it. */
@@ -90,21 +96,21 @@ export class TablesView implements View {
       .map((name) => {
         const current = name === this.#chosen ? { "aria-current": "true" } : {};
         const attributes = { type: "button", class: "row", "data-name": name, ...current };
-        const text = element("bdi", { class: "name" }, name);
-        return element("li", {}, element("button", attributes, text));
+        return element("li", {}, element("button", attributes, nameElement(name)));
       });
     show(this.#list, ...rows);
   }
 
-  #open(name: string): void {
+  #open(place: string): HTMLElement | undefined {
+    const [, name] = /^\/([\w.-]+)$/.exec(place) ?? [];
     if (name !== this.#chosen) {
       this.#chosen = name;
       this.#detail = undefined;
       this.#panel.replaceChildren();
     }
     this.#showNames();
-    this.#section.classList.add("has-key");
     void this.#loadChosen();
+    return name === undefined ? undefined : this.#panel;
   }
 
   async #loadChosen(): Promise<void> {

@@ -109,6 +109,7 @@ export async function talk(client: RawClient, lines: Dialog): Promise<RawClient>
 export class FrontEndWorld implements AsyncDisposable {
   readonly data = new MemoryExecutor();
   readonly port: number;
+  readonly frontEnd: RedisFrontEnd;
   readonly #clientPort: ClientPort;
   readonly #admission: Admission;
 
@@ -117,8 +118,10 @@ export class FrontEndWorld implements AsyncDisposable {
     clientPort: ClientPort,
     admission: Admission,
     port: number,
+    frontEnd: RedisFrontEnd,
   ) {
     this.data = data;
+    this.frontEnd = frontEnd;
     this.#clientPort = clientPort;
     this.#admission = admission;
     this.port = port;
@@ -155,14 +158,15 @@ export class FrontEndWorld implements AsyncDisposable {
       buffered,
       unreadLimits,
     });
+    const frontEnd = new RedisFrontEnd(parts);
     const { port } = await clientPort.listen({
       host: "127.0.0.1",
       port: 0,
       plaintext: true,
       tls: false,
-      only: new RedisFrontEnd(parts),
+      only: frontEnd,
     });
-    return new FrontEndWorld(data, clientPort, admission, port);
+    return new FrontEndWorld(data, clientPort, admission, port, frontEnd);
   }
 
   /** What its connections keep. */
