@@ -18,10 +18,10 @@ import {
   dataDryRunLimits,
   namedTogetherMin,
   RecordingTransaction,
-} from "./recording-transaction.ts";
+} from "./dry-run/recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
-import { Misses } from "./misses.ts";
-import { RecordingReader } from "./recording-reader.ts";
+import { Misses } from "./dry-run/misses.ts";
+import { RecordingReader } from "./dry-run/recording-reader.ts";
 
 /** What the applier takes of a log entry. */
 export interface CommandEntry extends Omit<Position, "clockAgeMs" | "user"> {

@@ -10,7 +10,7 @@ import { recordsMaxOf, transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
 import { checkLevelIsKnown } from "./feature-level.ts";
 import type { Operation } from "./operation.ts";
-import { tryOut } from "./recording-transaction.ts";
+import { tryOut } from "./dry-run/recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
 
 /** The field of quoratepb.Command that holds the calls of registered operations. */

@@ -47,7 +47,7 @@ import type { CommandDefinition } from "./definition.ts";
 import { compact, executeDeleteRange } from "./key-commands.ts";
 import { checkpointLeases, expireLeases, grantLease, revokeLease } from "./lease-commands.ts";
 import { bumpRevision } from "./revision-bumps.ts";
-import { touchDeleteRange, touchLease, touchPut, touchTxn } from "./touch.ts";
+import { touchDeleteRange, touchLease, touchPut, touchTxn } from "./dry-run/touch.ts";
 import { changeTrash } from "./trash-commands.ts";
 import { executePut, executeTxn, txnPuts } from "./txn.ts";
 

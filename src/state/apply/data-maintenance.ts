@@ -25,7 +25,7 @@ import type {
 import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, DryRun } from "./definition.ts";
 import type { DataTransaction, OperationParts } from "./operation.ts";
-import { tryOut } from "./recording-transaction.ts";
+import { tryOut } from "./dry-run/recording-transaction.ts";
 import { usualRecordsMax } from "./guarded-transaction.ts";
 
 /** The date may be off by this much. Each correction changes what EXPIRETIME answers. */

@@ -40,7 +40,7 @@ export { correctedDateMs, type DateBounds, isOfDataStore } from "./data-maintena
 export { encodeSettings, readSettings } from "./data-settings.ts";
 export type { ReplicatedParts } from "./definition.ts";
 export { FeatureLevel, featureLevelKey } from "./feature-level.ts";
-export { readTogether } from "./recording-transaction.ts";
+export { readTogether } from "./dry-run/recording-transaction.ts";
 export { checkLogTail } from "./release-0-2/unmigrated-log.ts";
 export { bumpedRevisionMax, revisionBumpKey, RevisionBumps } from "./revision-bumps.ts";
 export { RevisionTimes, revisionTimesRange } from "./revision-times.ts";

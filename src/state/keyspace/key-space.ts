@@ -255,13 +255,20 @@ export class KeySpace implements StateClock {
       // A time to clear it, or reservations.
       const hasMore = (this.reader.value(spaceKey(index))?.length ?? 6) > 6;
       const isLeft = keyCount > 0 || merge !== undefined;
+      const left = isLeft ? this.#spacesIn(index, stored) : [];
+      // Before the new space is written: members of release 0.2 compare the order of writes.
+      if (deletion === undefined) {
+        this.#dispose(left, deletion);
+      }
       if (isLeft || hasMore) {
         this.#place(index, isLeft ? this.takeId() : stored);
       }
       this.discard(index, anyHash);
-      return isLeft ? this.#spacesIn(index, stored) : [];
+      return left;
     });
-    this.#dispose(spaces, deletion);
+    if (deletion !== undefined) {
+      this.#dispose(spaces, deletion);
+    }
   }
 
   /** Of a database that has left them. That ends its merge. */

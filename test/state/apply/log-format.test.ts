@@ -48,15 +48,17 @@ test.each(requests)(
       fc.string(),
       counter,
       lastTerms,
+      fc.option(fc.integer({ min: 2 ** 30, max: 2 ** 32 }), { nil: undefined }),
     ] as const;
     await fc.assert(
-      fc.property(...properties, (value, origin, sequence, user, authRevision, lastTerm) => {
-        const envelope = { origin, sequence, user, authRevision, lastTerm };
+      fc.property(...properties, (value, origin, sequence, user, authRevision, ...optional) => {
+        const [lastTerm, unixSeconds] = optional;
+        const envelope = { origin, sequence, user, authRevision, lastTerm, unixSeconds };
         const body = codecOf(type).encode(value);
         const bytes = encodeCommand(kind, body, envelope);
         const taken = kind === "operation" ? 1 + clockAgeMsMax : undefined;
-        const schemaEnvelope = { ...envelope, lastTerm: lastTerm ?? 0, taken: taken ?? 0 };
-        const whole = { ...schemaEnvelope, body: { kind, value } } as unknown as Command;
+        const given = { lastTerm: lastTerm ?? 0, taken: taken ?? 0, unixSeconds: unixSeconds ?? 0 };
+        const whole = { ...envelope, ...given, body: { kind, value } } as unknown as Command;
         expect(bytes).toEqual(Command.encode(whole));
         expect(decodeRawCommand(bytes)).toEqual({ ...envelope, taken, field: number, body });
         expect(commandFieldOf(bytes)).toBe(number);
@@ -82,7 +84,7 @@ test("an envelope with a field that is not known, or without one request, does n
     concatBytes([put, put]),
     concatBytes([put, Uint8Array.of(0xa2, 0x06, 0)]),
     concatBytes([Uint8Array.of(0xa2, 0x06, 0), put]),
-    concatBytes([Uint8Array.of(0x38, 1), put]),
+    concatBytes([Uint8Array.of(0xa0, 0x06, 1), put]),
     concatBytes([Uint8Array.of(0x02, 0), put]),
   ];
   for (const bytes of refused) {

@@ -2,7 +2,7 @@
 // one step, and again at each start.
 
 import { expect, it, vi } from "vitest";
-import { touchTxn } from "../../../src/state/apply/touch.ts";
+import { touchTxn } from "../../../src/state/apply/dry-run/touch.ts";
 import { executeTxn, readTxn } from "../../../src/state/apply/txn.ts";
 import { release02Level, finish, noLease, utf8 } from "../../../src/base/index.ts";
 import {

@@ -8,6 +8,7 @@ import {
   type BackupCommandKind,
   type BackupResults,
   type CatalogCommand,
+  discardTable,
   existingTable,
   type Item,
   itemKeyOf,
@@ -24,6 +25,7 @@ import {
   StoredItem,
   type TableDefinition,
   type TableSchema,
+  tableTrash,
 } from "../../../src/state/tables/index.ts";
 import { TypeWorld } from "../keyspace/type-world.ts";
 
@@ -82,7 +84,12 @@ export class HistoryWorld {
   /** Frees its name at once, while its records still wait to be dropped. */
   delete(name: string): void {
     this.catalog({ kind: "deleteTable", name });
-    this.store.transact((transaction) => removeTable(transaction, this.table(name)));
+    this.store.transact((transaction) => {
+      removeTable(transaction, this.table(name));
+      for (const entry of tableTrash.oldest(transaction, 1)) {
+        discardTable(transaction, entry, this.now);
+      }
+    });
   }
 
   apply<Kind extends BackupCommandKind>(

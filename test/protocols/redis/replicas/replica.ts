@@ -11,7 +11,10 @@ import { maintainData } from "../../../../src/state/apply/data-maintenance.ts";
 import { transactInParts, tryOnData } from "../../../../src/state/apply/data-operation.ts";
 import { recordsMaxAt } from "../../../../src/protocols/redis/commands/limits.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
-import { RecordingTransaction, tryOut } from "../../../../src/state/apply/recording-transaction.ts";
+import {
+  RecordingTransaction,
+  tryOut,
+} from "../../../../src/state/apply/dry-run/recording-transaction.ts";
 import { Work } from "../../../../src/state/keyspace/index.ts";
 import { DataMaintenance, RedisTransaction } from "../../../../src/wire/index.ts";
 import type { CommandLine } from "../compare/connection.ts";

@@ -1,7 +1,7 @@
 // A transaction for dry runs on the data store. It writes nothing, continues where records are not
 // in memory, and notes which ones. So all that a command needs is found in one run.
 
-import { assert } from "../../base/index.ts";
+import { assert } from "../../../base/index.ts";
 import type {
   Presence,
   ReadAhead,
@@ -10,11 +10,11 @@ import type {
   SearchResult,
   DataReader,
   ValueRow,
-} from "../records/contract.ts";
-import { MissingRecords } from "../paging/index.ts";
-import type { DataStore } from "../records/contract.ts";
+} from "../../records/contract.ts";
+import { MissingRecords } from "../../paging/index.ts";
+import type { DataStore } from "../../records/contract.ts";
 import { type DryRunLimits, Misses, noLimits } from "./misses.ts";
-import type { DataTransaction } from "./operation.ts";
+import type { DataTransaction } from "../operation.ts";
 
 const noMatches: SearchResult = {
   ranks: [],

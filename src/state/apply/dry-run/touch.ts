@@ -2,11 +2,11 @@
 // (`CommandDefinition.touch`). Each function makes all reads that the command may begin with,
 // whatever their results.
 
-import { toLeaseId } from "../../base/index.ts";
-import type { StoreReader } from "../mvcc/contract.ts";
-import { RangeRequest, toRangeQuery } from "../../wire/index.ts";
-import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../../wire/index.ts";
-import { TxnReads } from "./txn-reads.ts";
+import { toLeaseId } from "../../../base/index.ts";
+import type { StoreReader } from "../../mvcc/contract.ts";
+import { RangeRequest, toRangeQuery } from "../../../wire/index.ts";
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../../../wire/index.ts";
+import { TxnReads } from "../txn-reads.ts";
 
 /** Looked at for a deletion, which may be of a million keys: it names the rest itself, in steps. */
 const deletedKeysMax = 1_000;

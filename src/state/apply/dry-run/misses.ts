@@ -1,7 +1,7 @@
 // Collects the records that a dry run finds not to be in memory, so that they are loaded together.
 
-import { assert } from "../../base/index.ts";
-import { MissingRecords, nameOfRecord } from "../paging/index.ts";
+import { assert } from "../../../base/index.ts";
+import { MissingRecords, nameOfRecord } from "../../paging/index.ts";
 
 /** Beyond these a dry run ends by an error, so it must run in `tryOut`. */
 export interface DryRunLimits {

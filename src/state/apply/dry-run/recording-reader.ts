@@ -1,6 +1,6 @@
 // Reads etcd's keys in a dry run. What is not in memory is noted, and looks as if it did not exist.
 
-import type { LeaseId, Revision } from "../../base/index.ts";
+import type { LeaseId, Revision } from "../../../base/index.ts";
 import type {
   Commit,
   KeyMeta,
@@ -10,7 +10,7 @@ import type {
   RangeResult,
   StoredKeyValue,
   StoreReader,
-} from "../mvcc/contract.ts";
+} from "../../mvcc/contract.ts";
 import type { Misses } from "./misses.ts";
 
 const noPairs: RangeResult = { kvs: [], more: false, count: 0 };
