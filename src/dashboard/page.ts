@@ -8,6 +8,7 @@ const views = [
   ["tables", "Tables"],
   ["changes", "Changes"],
   ["leases", "Locks"],
+  ["trash", "Trash"],
   ["cluster", "Cluster"],
   ["users", "Users"],
 ] as const;
@@ -113,6 +114,13 @@ ${tableCard(
 ${tableCard("Other leases", "other-leases", "There are none.", "Lease", "Keys", "Expires in")}
 </section>`;
 
+const trashView = `
+<section id="trash" class="view scroll" aria-label="Trash" hidden>
+<div id="trash-state" role="status"></div>
+${tableCard("Trash", "trash-list", "", "Contents", "Deleted", "Kept until", "Undo")}
+<p class="quiet">Flushed keys and deleted tables. A restore keeps what was written since.</p>
+</section>`;
+
 const clusterView = `
 <section id="cluster" class="view scroll" aria-label="Cluster" hidden>
 <div class="columns">
@@ -199,7 +207,7 @@ ${views.map(([id, name]) => `<a href="#${id}">${name}</a>`).join("\n")}
 ${panes("keys", "Keys", keysList)}
 ${panes("redis", "Redis", redisList)}
 ${panes("tables", "Tables", tablesList, "tables")}
-${[changesView, leasesView, clusterView, usersView].join("\n")}
+${[changesView, leasesView, trashView, clusterView, usersView].join("\n")}
 </main>
 </body>
 </html>

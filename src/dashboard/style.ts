@@ -212,6 +212,8 @@ time { font-variant-numeric: tabular-nums; white-space: nowrap; }
 td .name { white-space: pre-wrap; overflow-wrap: anywhere; }
 .element { font: 12.5px/1.5 var(--mono); white-space: pre-wrap; overflow-wrap: anywhere; }
 #timeline li { display: flex; align-items: baseline; gap: 10px; padding: 3px 0; }
+#trash-state > * { margin-bottom: 12px; }
+#timeline span, #trash td { overflow-wrap: anywhere; }
 #own-permissions p + p { margin-top: 4px; }`;
 
 const redis = `

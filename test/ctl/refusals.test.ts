@@ -72,7 +72,7 @@ it.each([
   ["member list --consistency=x", 4, 'unknown consistency flag "x"'],
   ["migrate --data-dir=DIR", 128, '"target-version" not set'],
   ["migrate --data-dir=DIR --target-version=3.5", 1, "holds no data of a member"],
-  ["revert a", 128, "revert needs --rev"],
+  ["revert a", 128, "revert needs either --rev or --to"],
   ["top --interval=1ms", 128, "--interval must be at least 100ms"],
   ["tree a b", 128, "tree takes at most one argument"],
 ])("%s ends with %d: %s", async (line, exit, text) => {

@@ -49,7 +49,7 @@ it("elections, alarms, and a disk that is slow", async () => {
   const writes = metrics.histogram("etcd_disk_wal_fsync_duration_seconds", "Help.", defaultBuckets);
   const node = new FakeNode();
   const timeline = new Timeline(node, metrics);
-  const told = (): string[] => timeline.events.map(({ text }) => text);
+  const told = (): string[] => timeline.eventsWith([]).map(({ text }) => text);
   await vi.advanceTimersByTimeAsync(1_000);
   expect(told()[0]).toMatch(/leads, in term/);
   node.statusOverrides = { leader: noMember };
@@ -78,5 +78,5 @@ it("nothing more, and no unhandled error, once the member has stopped by itself"
   await vi.advanceTimersByTimeAsync(2_000);
   timeline.close();
   expect(read).toHaveBeenCalled();
-  expect(timeline.events.map(({ text }) => text)).toEqual(["This member started"]);
+  expect(timeline.eventsWith([]).map(({ text }) => text)).toEqual(["This member started"]);
 });

@@ -6,8 +6,7 @@ import { printed } from "../support/control.ts";
 export const password = "secret";
 
 export function redisClientOf(url: string): Redis {
-  const { hostname: host, port } = new URL(url);
-  return new Redis({ host, port: Number(port) });
+  return new Redis(url.replace("http", "redis"));
 }
 
 export function numbered(prefix: string, count: number): string[] {

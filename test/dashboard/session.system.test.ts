@@ -79,6 +79,7 @@ describe.skipIf(!hasBrowser())("the dashboard over TLS", { timeout: 90_000 }, ()
     ["tables", "There are no tables to show"],
     ["changes", "Changes appear here"],
     ["leases", "Nobody holds a lock."],
+    ["trash", "The trash is empty."],
     ["cluster", "leads, in term"],
     ["users", "May change all keys"],
   ])("hides #%s when the session ends, and goes on there", async (place, text) => {

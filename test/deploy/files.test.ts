@@ -53,7 +53,7 @@ test("the server has each metric that dashboard and alerts ask for", async () =>
         type === "histogram" ? `${name}_bucket` : name,
       ),
     );
-    const functions = /^(?:histogram_quantile|last_over_time|rate_interval|__.*)$/;
+    const functions = /^(?:histogram_quantile|(?:last|max)_over_time|rate_interval|__.*)$/;
     const labels = /^(?:grpc_(?:method|code)|exported_version|\w*kubernetes_\w+)$/;
     const missing = [...asked].filter(
       (name) => !given.has(name) && !functions.test(name) && !labels.test(name),

@@ -144,16 +144,15 @@ describe("malformed input", () => {
 
   test("nesting is bounded, and the bound itself is allowed", () => {
     const nested = (levels: number): Uint8Array => {
-      let bytes = bytesOf();
+      // The writer goes backwards, so each level is a head before all that it has.
+      const writer = new Writer();
+      writer.begin();
+      const start = writer.mark();
       for (let i = 0; i < levels; i++) {
-        const field = i % 2 === 0 ? 0x22 : 0x12;
-        const writer = new Writer();
-        writer.begin();
-        writer.bytes(bytes);
-        writer.tag(field);
-        bytes = writer.finish().slice();
+        writer.lengthSince(start);
+        writer.tag(i % 2 === 0 ? 0x22 : 0x12);
       }
-      return bytes;
+      return writer.finish();
     };
     expect(() => TxnRequest.decode(nested(messageDepthMax))).not.toThrow();
     expect(() => TxnRequest.decode(nested(messageDepthMax + 2))).toThrow(DecodeError);

@@ -53,7 +53,7 @@ export async function encryptionOf(argv: Arguments): Promise<Encryption> {
   };
 }
 
-/** Returns what gives the cipher for a file, by its name. That throws CommandError without a key. */
+/** The result gives the cipher for a file by its name, and throws CommandError without a key. */
 export async function decryptionOf(argv: Arguments): Promise<(name: string) => Cipher> {
   const path = textFlag(argv, identityFlag.name);
   const decrypter = path === "" ? undefined : await decrypterOf(path);

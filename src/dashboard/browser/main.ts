@@ -15,6 +15,7 @@ import { RedisView } from "./redis/view.ts";
 import { UserPermissions } from "./permissions.ts";
 import { SignIn } from "./sign-in.ts";
 import { TablesView } from "./tables/view.ts";
+import { TrashView } from "./trash.ts";
 import { type View, Views } from "./views.ts";
 
 const pollIntervalMs = 2_000;
@@ -30,6 +31,7 @@ const views = new Views(
     ["tables", new TablesView(gateway, permissions)],
     ["changes", new ChangesView(gateway, permissions, openKey)],
     ["leases", new LeasesView(gateway, openKey)],
+    ["trash", new TrashView(gateway, permissions)],
     ["cluster", new ClusterPage(gateway, watch)],
     ["users", new UsersView(gateway, permissions)],
   ]),

@@ -100,9 +100,12 @@ export class DashboardData {
     return this.#recorder.since(request.count("after", Number.MAX_SAFE_INTEGER));
   }
 
-  #events(caller: Caller): { readonly events: readonly ClusterEvent[] } {
-    permit(this.#options.handle.auth.checkLogin(caller));
-    return { events: this.#timeline.events };
+  async #events(caller: Caller): Promise<{ readonly events: readonly ClusterEvent[] }> {
+    const { auth, audit } = this.#options.handle;
+    permit(auth.checkLogin(caller));
+    // The audit trail has names of users and keys, which others may not know.
+    const audited = auth.checkRoot(caller) === undefined ? await audit.recent() : [];
+    return { events: this.#timeline.eventsWith(audited) };
   }
 
   /** Undefined for any other path. */

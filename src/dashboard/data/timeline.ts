@@ -3,6 +3,7 @@
 
 import { type Buckets, idToHex, system } from "../../base/index.ts";
 import type { Alarm, Member, NodeHandle } from "../../node/handle.ts";
+import type { AuditEvent } from "../../wire/index.ts";
 import type { ClusterEvent } from "./replies.ts";
 import type { MetricsReader } from "./metrics-reader.ts";
 
@@ -42,8 +43,9 @@ export class Timeline {
   }
 
   /** The newest first. */
-  get events(): readonly ClusterEvent[] {
-    return this.#events.toReversed();
+  eventsWith(audited: readonly AuditEvent[]): readonly ClusterEvent[] {
+    const events = [...this.#events, ...audited.map(eventOf)];
+    return events.sort((a, b) => a.atMs - b.atMs).reverse();
   }
 
   close(): void {
@@ -152,6 +154,14 @@ const alarmNames: Readonly<Record<Alarm["kind"], string>> = {
   noSpace: "NOSPACE",
   corrupt: "CORRUPT",
 };
+
+function eventOf({ atMs, protocol, action, subject, user, address, outcome }: AuditEvent) {
+  const what = subject === "" ? action : `${action} ${JSON.stringify(subject)}`;
+  const who = user === "" ? "" : ` by ${JSON.stringify(user)}`;
+  const isOk = outcome === "ok";
+  const text = `${what}${who} from ${address} through ${protocol}${isOk ? "" : `: ${outcome}`}`;
+  return { atMs, severity: isOk ? "notice" : "warning", text } as const;
+}
 
 function nameOf(members: ReadonlyMap<bigint, Member>, id: bigint): string {
   const member = members.get(id);

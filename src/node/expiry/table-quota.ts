@@ -1,5 +1,5 @@
-// Decides whether a write fits into the quota of the tables. Nothing is ever evicted for it, but the
-// trash gives way, and it waits while the records of a deleted table or index are being removed.
+// Decides whether a write fits into the quota of the tables. Nothing is ever evicted for it, but
+// the trash gives way, and it waits while the records of a deleted table or index are removed.
 
 import { greatestOf } from "../../base/index.ts";
 import { MissingRecords } from "../../state/paging/index.ts";

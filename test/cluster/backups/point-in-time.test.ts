@@ -1,4 +1,4 @@
-// A continuous backup under writes of all protocols, while leaders and the backup itself are killed.
+// A continuous backup under writes of all protocols, while leaders and the backup are killed.
 // It is restored to random times, and compared with what clients were told by then.
 
 import { mkdtempDisposable } from "node:fs/promises";
@@ -38,7 +38,7 @@ class Writer {
     }
   }
 
-  /** They must be the first ones: all that were acknowledged by then, and none that was not sent. */
+  /** They must be the first ones: all that were acknowledged by then, and no unsent one. */
   expectAsOf(atMs: number, numbers: readonly number[]): void {
     expect(numbers.toSorted((a, b) => a - b)).toEqual(numbers.map((_, at) => at));
     const acknowledged = this.times.filter(({ acknowledgedMs }) => acknowledgedMs < atMs);

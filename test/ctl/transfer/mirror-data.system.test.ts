@@ -118,6 +118,9 @@ it("follows tables: items, indexes, settings, and their end", async () => {
   });
   const running = start();
   await expect.poll(() => running.err).toContain("101 keys and items");
+  const own = { TableName, Item: { id: { S: "own" } } };
+  await expect(target.tables.putItem(own)).rejects.toThrow(/read-only while they mirror/);
+  await expect(target.tables.deleteTable({ TableName })).rejects.toThrow(/read-only/);
   await tables.deleteItem({ TableName, Key: { id: { S: "u\u20287" } } });
   await put("new", { N: "8" });
   await Promise.all(["gone", "again"].map((name) => tables.deleteTable({ TableName: name })));
@@ -139,6 +142,7 @@ it("follows tables: items, indexes, settings, and their end", async () => {
   expect(await target.tables.describeTimeToLive({ TableName })).toMatchObject({
     TimeToLiveDescription: { AttributeName: "until" },
   });
+  await target.tables.putItem(own);
 }, 60_000);
 
 it("begins when the source gets such data, and misses nothing of an outage or its own death", async () => {

@@ -25,7 +25,7 @@ function nameIn(values: Readonly<Record<string, number>>, value: number | undefi
   return Object.keys(values).find((name) => values[name] === value) ?? String(value);
 }
 
-/** By the name of the method. Deletions of ranges and reads of the log are recorded where they are served. */
+/** By method. Deletions of ranges and reads of the log are recorded where they are served. */
 export const auditedCalls: Readonly<Record<string, SubjectOf | undefined>> = {
   Compact: of(wire.CompactionRequest, ({ revision }) => `revision ${revision}`),
   MemberAdd: of(wire.MemberAddRequest, ({ peerUrls }) => peerUrls.join()),

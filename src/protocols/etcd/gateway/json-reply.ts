@@ -139,7 +139,7 @@ export class JsonReply {
       throw new DecodeError(`a reply has the unknown tag ${tag}`);
     }
     this.#text += beginField(open, field);
-    if (field.textOf !== undefined) {
+    if (field.textOf !== undefined && !field.isRepeated) {
       this.#text += field.textOf(this.#reader);
       return;
     }
@@ -149,6 +149,8 @@ export class JsonReply {
     }
     if (field.message !== undefined) {
       this.#enter(field.message, length);
+    } else if (field.textOf !== undefined) {
+      this.#writePacked(field.textOf, length);
     } else if (field.isBytes) {
       this.#text += '"';
       this.#bytesLeft = length;
@@ -156,6 +158,15 @@ export class JsonReply {
     } else {
       this.#text += JSON.stringify(this.#read(length, "utf8"));
     }
+  }
+
+  #writePacked(textOf: NonNullable<ReplyField["textOf"]>, length: number): void {
+    this.#fill(length);
+    const texts = [];
+    for (const end = this.#position() + length; this.#position() < end;) {
+      texts.push(textOf(this.#reader));
+    }
+    this.#text += texts.join(",");
   }
 
   #writeBytes(): void {

@@ -16,7 +16,7 @@ export interface ReplyField {
   readonly bit: number;
   readonly isRepeated: boolean;
   readonly isBytes: boolean;
-  /** Reads a value that is not length-delimited. */
+  /** Reads a value that is not length-delimited. Repeated ones are packed. */
   readonly textOf: ((reader: Reader) => string) | undefined;
   readonly message: ReplyMessage | undefined;
 }
@@ -39,7 +39,8 @@ export function replyMessageOf(type: string): ReplyMessage {
     const { number, oneof } = descriptor;
     const place = oneof === undefined ? at : fields.findIndex((each) => each.oneof === oneof);
     const field = fieldOf(descriptor, 1 << place);
-    const wireType = field.textOf === undefined ? 2 : Number(descriptor.type === "fixed64");
+    const isDelimited = field.textOf === undefined || field.isRepeated;
+    const wireType = isDelimited ? 2 : Number(descriptor.type === "fixed64");
     message[number * 8 + wireType] = field;
   }
   return message;

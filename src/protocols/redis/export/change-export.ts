@@ -212,7 +212,7 @@ function* read<T>(body: (reader: DataReader) => T): ReadSteps<T> {
   return result as T;
 }
 
-/** For each database; undefined for one that was emptied, swapped or restored, and so has other records. */
+/** For each database; undefined for one whose records a flush, swap or restore has replaced. */
 function headRangesOf(pinned: PinnedReader, older?: PinnedReader): (Range | undefined)[] {
   const [now, before] = [new KeySpace(pinned), older && new KeySpace(older)];
   return Array.from({ length: functionDatabase + 1 }, (_, index) => {

@@ -1,7 +1,7 @@
 // The leader's background work on tables: building indexes, dropping, and the time to live.
 
 import { expect, test } from "vitest";
-import { must, SeededRng } from "../../../../src/base/index.ts";
+import { must, SeededRng, system } from "../../../../src/base/index.ts";
 import { electionTimeoutMs } from "../../../node/virtual-cluster.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { addingIndex, batchesOf, indexedTableOf, tableOf, timeToLive } from "./requests.ts";
@@ -83,7 +83,7 @@ test("an index that is dropped while it is built leaves nothing behind", async (
   expect(await tables.records("counts")).toHaveLength(1);
 });
 
-test("a deleted table frees its name and all its space, also across a restart", async () => {
+test("a deleted table frees its name, and all its space once it leaves the trash, also across a restart", async () => {
   const tables = await VirtualTables.start(1);
   const { cluster } = tables;
   const member = cluster.leader;
@@ -103,8 +103,13 @@ test("a deleted table frees its name and all its space, also across a restart", 
   expect((await tables.describe(TableName)).ItemCount).toBe(0);
   await tables.call("DeleteTable", { TableName });
   await tables.idle();
+  const { trash, tableQuota } = must(member.node);
+  for (const { id } of await tables.on(member, () => trash.list())) {
+    await tables.on(member, () => trash.discard(system, id));
+  }
+  await tables.idle();
   // The counter of ids stays.
-  expect(must(member.node).tableQuota.sizeInUseBytes).toBeLessThan(100);
+  expect(tableQuota.sizeInUseBytes).toBeLessThan(100);
 });
 
 test("items expire at their time, with their index entries", async () => {

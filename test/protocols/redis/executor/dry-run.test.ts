@@ -10,11 +10,11 @@ import {
   dataDryRunLimits,
   RecordingTransaction,
   tryOut,
-} from "../../../../src/state/apply/recording-transaction.ts";
+} from "../../../../src/state/apply/dry-run/recording-transaction.ts";
 import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
 import { CommandWorld } from "../support/command-world.ts";
-import { Misses } from "../../../../src/state/apply/misses.ts";
+import { Misses } from "../../../../src/state/apply/dry-run/misses.ts";
 
 const members = 200;
 

@@ -5,7 +5,7 @@ import { scriptRuntimeWith } from "../../../../src/protocols/redis/operation.ts"
 import { ErrorReply, type Reply } from "../../../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import type { DataTransaction, OperationParts } from "../../../../src/state/apply/operation.ts";
-import { RecordingTransaction } from "../../../../src/state/apply/recording-transaction.ts";
+import { RecordingTransaction } from "../../../../src/state/apply/dry-run/recording-transaction.ts";
 import { noWorkLimits, scriptDatabase, Work } from "../../../../src/state/keyspace/index.ts";
 import { MissingRecords } from "../../../../src/state/paging/index.ts";
 import { RedisTransaction } from "../../../../src/wire/index.ts";
