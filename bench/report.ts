@@ -166,7 +166,6 @@ async function drawPlots(): Promise<string[]> {
 
 /** Titles in the README, and their rows. */
 const headlineRows = {
-  "etcd put, 1 in flight": "put, 1",
   "etcd put, 100 in flight": "put, 100",
   "etcd linearizable read, 100 in flight": "linearizable range, 100",
   "Redis `SET`, 50 clients": "Redis set, 50 clients",
@@ -176,7 +175,7 @@ const headlineRows = {
   "Redis scripts: BullMQ jobs done": "jobs of BullMQ, done",
   "Memcached `set`, 50 clients": "Memcached set, 50 clients",
   ...Object.fromEntries(
-    (emulators.length === 0 ? [] : ["PutItem", "GetItem", "Query"]).map((operation) => [
+    (emulators.length === 0 ? [] : ["PutItem", "GetItem"]).map((operation) => [
       `DynamoDB \`${operation}\`, 50 clients, beside ${emulators[0]}`,
       dynamoDbRow(operation),
     ]),
@@ -205,10 +204,9 @@ function headline(): string {
       }
       return cell;
     });
-    const versions = new Set(own.map(({ run }) => run.version));
-    return [title, ...own.map(({ ratio }) => times(ratio)), [...versions].join(" / ")];
+    return [title, ...own.map(({ ratio }) => times(ratio))];
   });
-  return table(["Throughput relative to the original", "1 member", "3 members", "Version"], rows);
+  return table(["Throughput relative to the original", "1 member", "3 members"], rows);
 }
 
 const blocks = [
