@@ -16,6 +16,7 @@ import {
   type LogReadRequest,
   LogReadResponse,
   readCommandSeconds,
+  sharedWriter,
 } from "../../wire/index.ts";
 import type { BackupSource, StateCopy } from "../handle.ts";
 import type { FeatureAgreement } from "../members/feature-agreement.ts";
@@ -87,6 +88,8 @@ export class BackupSourceService implements BackupSource {
     const more = index + entries.length < applied;
     const lastSeconds = (): number | undefined =>
       entries.map(({ command }) => readCommandSeconds(command)).findLast(Boolean);
+    // Growing the buffer would cost twice as much as filling it.
+    sharedWriter.expect(entries.reduce((sum, { command }) => sum + command.length + 16, 0));
     return LogReadResponse.create({
       piece: LogPiece.encode({ firstIndex: index + 1, entries, mark: more ? undefined : mark }),
       last: {

@@ -137,10 +137,10 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
     fields: [
       { number: 1, name: "header", jsonName: "header", property: "header", type: "etcdserverpb.ResponseHeader", repeated: false },
       { number: 2, name: "is_lost", jsonName: "isLost", property: "isLost", type: "bool", repeated: false },
-      { number: 3, name: "piece", jsonName: "piece", property: "piece", type: "bytes", repeated: false },
-      { number: 4, name: "last", jsonName: "last", property: "last", type: "quoratepb.LogPosition", repeated: false },
-      { number: 5, name: "until_seconds", jsonName: "untilSeconds", property: "untilSeconds", type: "uint64", repeated: false, asNumber: true },
-      { number: 6, name: "more", jsonName: "more", property: "more", type: "bool", repeated: false },
+      { number: 3, name: "last", jsonName: "last", property: "last", type: "quoratepb.LogPosition", repeated: false },
+      { number: 4, name: "until_seconds", jsonName: "untilSeconds", property: "untilSeconds", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "more", jsonName: "more", property: "more", type: "bool", repeated: false },
+      { number: 6, name: "piece", jsonName: "piece", property: "piece", type: "bytes", repeated: false },
     ],
   },
   "quoratepb.LogPiece": {

@@ -787,10 +787,10 @@ export const LogReadRequest = {
 export interface LogReadResponse {
   readonly header: ResponseHeader | undefined;
   readonly isLost: boolean;
-  readonly piece: Uint8Array;
   readonly last: LogPosition | undefined;
   readonly untilSeconds: number;
   readonly more: boolean;
+  readonly piece: Uint8Array;
 }
 
 const logReadResponseFields: KnownFields = {
@@ -798,10 +798,10 @@ const logReadResponseFields: KnownFields = {
   names: {
     1: "Header",
     2: "IsLost",
-    3: "Piece",
-    4: "Last",
-    5: "UntilSeconds",
-    6: "More",
+    3: "Last",
+    4: "UntilSeconds",
+    5: "More",
+    6: "Piece",
   },
 };
 
@@ -810,10 +810,10 @@ export const LogReadResponse = {
     return {
       header: partial.header ?? undefined,
       isLost: partial.isLost ?? false,
-      piece: partial.piece ?? emptyBytes,
       last: partial.last ?? undefined,
       untilSeconds: partial.untilSeconds ?? 0,
       more: partial.more ?? false,
+      piece: partial.piece ?? emptyBytes,
     };
   },
   encode(message: LogReadResponse): Uint8Array {
@@ -822,22 +822,22 @@ export const LogReadResponse = {
     return sharedWriter.finish();
   },
   encodeTo(message: LogReadResponse, writer: Writer): void {
+    if (message.piece.length > 0) {
+      writer.bytes(message.piece);
+      writer.tag(50);
+    }
     if (message.more) {
       writer.bool(message.more);
-      writer.tag(48);
+      writer.tag(40);
     }
     if (message.untilSeconds !== 0) {
       writer.uint64(message.untilSeconds);
-      writer.tag(40);
+      writer.tag(32);
     }
     if (message.last !== undefined) {
       const mark = writer.mark();
       LogPosition.encodeTo(message.last, writer);
       writer.lengthSince(mark);
-      writer.tag(34);
-    }
-    if (message.piece.length > 0) {
-      writer.bytes(message.piece);
       writer.tag(26);
     }
     if (message.isLost) {
@@ -858,10 +858,10 @@ export const LogReadResponse = {
   decodeFrom(reader: Reader): LogReadResponse {
     let header: LogReadResponse["header"] = undefined;
     let isLost: LogReadResponse["isLost"] = false;
-    let piece: LogReadResponse["piece"] = emptyBytes;
     let last: LogReadResponse["last"] = undefined;
     let untilSeconds: LogReadResponse["untilSeconds"] = 0;
     let more: LogReadResponse["more"] = false;
+    let piece: LogReadResponse["piece"] = emptyBytes;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -874,26 +874,26 @@ export const LogReadResponse = {
         case 16:
           isLost = reader.bool();
           break;
-        case 26:
-          piece = reader.bytes();
-          break;
-        case 34: {
+        case 26: {
           const outer = reader.enter();
           last = LogPosition.decodeFrom(reader);
           reader.leave(outer);
           break;
         }
-        case 40:
+        case 32:
           untilSeconds = reader.uint64();
           break;
-        case 48:
+        case 40:
           more = reader.bool();
+          break;
+        case 50:
+          piece = reader.bytes();
           break;
         default:
           reader.unknown(tag, logReadResponseFields);
       }
     }
-    return { header, isLost, piece, last, untilSeconds, more };
+    return { header, isLost, last, untilSeconds, more, piece };
   },
 };
 
