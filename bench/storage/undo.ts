@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { readArguments } from "../../test/support/read-arguments.ts";
-import { put } from "../etcd/workloads.ts";
+import { compact, put } from "../etcd/workloads.ts";
 import { median, untilAtRest } from "../harness/measure.ts";
 import { System } from "../harness/systems.ts";
 import { closedLoop } from "../load/closed-loop.ts";
@@ -29,7 +29,10 @@ const loads: Readonly<Record<string, (system: System) => Promise<number>>> = {
   "SET, pipelines of 16": (system) => set(system, 16, 200_000, hotKeys),
   "put, 100 in flight": async ({ endpoints }) => {
     const load = { endpoints, inFlight: 100, connections: 10, seconds: roundSeconds };
-    return (await closedLoop({ ...load, next: () => put(hotKeys, valueBytes) })).perSecond;
+    const { perSecond } = await closedLoop({ ...load, next: () => put(hotKeys, valueBytes) });
+    // Or each round would follow a larger full backup, whose file the disk is still busy with.
+    await compact(endpoints);
+    return perSecond;
   },
 };
 

@@ -154,6 +154,8 @@ export class ContinuousSave {
         failures.push(error);
       });
       if (reply?.isLost === false && isChainOf(chain, reply.header?.clusterId)) {
+        // The leader limits the rate of writes, and followers have time to spare.
+        this.#turn += Number(reply.isLeader);
         return reply;
       }
     }

@@ -98,6 +98,7 @@ export class BackupSourceService implements BackupSource {
       },
       untilSeconds: more ? Math.min(askedSeconds, lastSeconds() ?? 0) : askedSeconds,
       more,
+      isLeader: driver.isLeader,
     });
   }
 

@@ -140,7 +140,8 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 3, name: "last", jsonName: "last", property: "last", type: "quoratepb.LogPosition", repeated: false },
       { number: 4, name: "until_seconds", jsonName: "untilSeconds", property: "untilSeconds", type: "uint64", repeated: false, asNumber: true },
       { number: 5, name: "more", jsonName: "more", property: "more", type: "bool", repeated: false },
-      { number: 6, name: "piece", jsonName: "piece", property: "piece", type: "bytes", repeated: false },
+      { number: 6, name: "is_leader", jsonName: "isLeader", property: "isLeader", type: "bool", repeated: false },
+      { number: 7, name: "piece", jsonName: "piece", property: "piece", type: "bytes", repeated: false },
     ],
   },
   "quoratepb.LogPiece": {

@@ -790,6 +790,7 @@ export interface LogReadResponse {
   readonly last: LogPosition | undefined;
   readonly untilSeconds: number;
   readonly more: boolean;
+  readonly isLeader: boolean;
   readonly piece: Uint8Array;
 }
 
@@ -801,7 +802,8 @@ const logReadResponseFields: KnownFields = {
     3: "Last",
     4: "UntilSeconds",
     5: "More",
-    6: "Piece",
+    6: "IsLeader",
+    7: "Piece",
   },
 };
 
@@ -813,6 +815,7 @@ export const LogReadResponse = {
       last: partial.last ?? undefined,
       untilSeconds: partial.untilSeconds ?? 0,
       more: partial.more ?? false,
+      isLeader: partial.isLeader ?? false,
       piece: partial.piece ?? emptyBytes,
     };
   },
@@ -824,7 +827,11 @@ export const LogReadResponse = {
   encodeTo(message: LogReadResponse, writer: Writer): void {
     if (message.piece.length > 0) {
       writer.bytes(message.piece);
-      writer.tag(50);
+      writer.tag(58);
+    }
+    if (message.isLeader) {
+      writer.bool(message.isLeader);
+      writer.tag(48);
     }
     if (message.more) {
       writer.bool(message.more);
@@ -861,6 +868,7 @@ export const LogReadResponse = {
     let last: LogReadResponse["last"] = undefined;
     let untilSeconds: LogReadResponse["untilSeconds"] = 0;
     let more: LogReadResponse["more"] = false;
+    let isLeader: LogReadResponse["isLeader"] = false;
     let piece: LogReadResponse["piece"] = emptyBytes;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
@@ -886,14 +894,17 @@ export const LogReadResponse = {
         case 40:
           more = reader.bool();
           break;
-        case 50:
+        case 48:
+          isLeader = reader.bool();
+          break;
+        case 58:
           piece = reader.bytes();
           break;
         default:
           reader.unknown(tag, logReadResponseFields);
       }
     }
-    return { header, isLost, last, untilSeconds, more, piece };
+    return { header, isLost, last, untilSeconds, more, isLeader, piece };
   },
 };
 
