@@ -86,8 +86,8 @@ export class BackupSourceService implements BackupSource {
     }));
     const last = slice.entries.at(-1);
     const more = index + entries.length < applied;
-    const lastSeconds = (): number | undefined =>
-      entries.map(({ command }) => readCommandSeconds(command)).findLast(Boolean);
+    const dated = entries.findLast(({ command }) => readCommandSeconds(command));
+    const lastSeconds = dated && readCommandSeconds(dated.command);
     // Growing the buffer would cost twice as much as filling it.
     sharedWriter.expect(entries.reduce((sum, { command }) => sum + command.length + 16, 0));
     return LogReadResponse.create({
@@ -96,7 +96,7 @@ export class BackupSourceService implements BackupSource {
         index: index + entries.length,
         fingerprint: last === undefined ? (previous ?? fingerprint) : fingerprintOf(last),
       },
-      untilSeconds: more ? Math.min(askedSeconds, lastSeconds() ?? 0) : askedSeconds,
+      untilSeconds: more ? Math.min(askedSeconds, lastSeconds ?? 0) : askedSeconds,
       more,
       isLeader: driver.isLeader,
     });
