@@ -117,7 +117,7 @@ ${tableCard("Other leases", "other-leases", "There are none.", "Lease", "Keys", 
 const trashView = `
 <section id="trash" class="view scroll" aria-label="Trash" hidden>
 <div id="trash-state" role="status"></div>
-${tableCard("Trash", "trash-list", "", "Contents", "Deleted", "Kept until", "Undo")}
+${tableCard("Trash", "trash-list", "", "Contents", "Undo")}
 <p class="quiet">Flushed keys and deleted tables. A restore keeps what was written since.</p>
 </section>`;
 

@@ -315,7 +315,7 @@ const phone = `
   header { flex-wrap: wrap; padding: 0 12px; gap: 0 12px; }
   nav { position: fixed; inset: auto 0 0; z-index: 1; background: var(--panel);
     border-top: 1px solid var(--line); padding-bottom: env(safe-area-inset-bottom); }
-  nav a { flex: auto; justify-content: center; min-height: 48px; padding: 0; font-size: 13px;
+  nav a { flex: auto; justify-content: center; min-height: 48px; padding: 0; font-size: 12px;
     border: 0; border-top: 2px solid transparent; }
   main { padding-bottom: calc(49px + env(safe-area-inset-bottom)); }
   .locked main { padding: 0; }

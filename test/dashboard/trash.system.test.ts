@@ -48,7 +48,7 @@ describe.skipIf(!hasBrowser())("undoing a mistake in the dashboard", { timeout: 
     await redis.set("b", "new");
     await open("trash");
     await shows("2 keys of database 0");
-    await shows(/FLUSHALL by root/);
+    await shows(/FLUSHALL at .* by root, kept until/);
     await pressIn(page, "Restore");
     await expectAccessible(page);
     expect(await redis.get("a")).toBeNull();

@@ -1,7 +1,7 @@
 // The trash: what flushes and DeleteTable have removed, with a button that brings it back.
 
 import { element, found, show } from "./dom.ts";
-import { countOf, dayText, nothing } from "./format.ts";
+import { countOf, dayText } from "./format.ts";
 import { failureText, type Gateway, GatewayError } from "./gateway.ts";
 import type { UserPermissions } from "./permissions.ts";
 import { actions, changeFailureText, warning } from "./questions.ts";
@@ -76,12 +76,13 @@ export class TrashView implements View {
 
   #row(item: Item): HTMLElement {
     const by = item.user === undefined ? [] : [" by ", element("bdi", {}, item.user)];
+    const deletion = [`${item.command} at ${dayText(Number(item.deleted_ms))}`, ...by];
+    const end = `, kept until ${dayText(Number(item.kept_until_ms))}`;
+    const facts = element("p", { class: "quiet" }, ...deletion, end);
     return element(
       "tr",
       {},
-      element("td", {}, contentsOf(item)),
-      element("td", {}, `${dayText(Number(item.deleted_ms))}, ${item.command}`, ...by),
-      element("td", {}, item.is_restoring ? nothing : dayText(Number(item.kept_until_ms))),
+      element("td", {}, contentsOf(item), facts),
       element("td", {}, item.is_restoring ? "Being restored…" : this.#buttons(item.id)),
     );
   }
