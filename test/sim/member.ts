@@ -295,6 +295,7 @@ export class SimMember {
       strictReconfiguration: true,
       electionTickAdvance: options.electionTickAdvance,
       leaseReads: options.leaseReads,
+      trashRetentionMs: options.trashRetentionMs ?? 0,
       authTokenTtlMs: options.auth ? authTokenTtlMs : undefined,
       // Scaled down with the store's other bounds, so that runs compact by volume too.
       overwrittenBytesMin: 4 * options.redoSizeBytesMax,

@@ -104,6 +104,8 @@ export interface SimOptions {
   readonly dynamodb: boolean;
   /** Whether leaders read by a lease, as soon as all members know how. */
   readonly leaseReads: boolean;
+  /** None by default, since a run must end without garbage. */
+  readonly trashRetentionMs?: number;
 }
 
 export function pick<T>(rng: Rng, choices: readonly T[]): T {
