@@ -204,7 +204,8 @@ describe("every call is refused", () => {
     await client.call("range", { key: bytes("other") }, { metadata: { token: fallen } });
     await auth(client, "revokeRole", { name: "fallen", role: "root" }, root);
     // What any user may do with what is nobody's.
-    const free = new Set(["LeaseGrant", "LeaseTimeToLive", "LeaseLeases", "MemberList", "Status"]);
+    const leases = ["LeaseGrant", "LeaseTimeToLive", "LeaseLeases"];
+    const free = new Set([...leases, "MemberList", "Status", "RevisionTimes"]);
     const rpcs = closed.filter(({ method }) => !free.has(method));
     const codeOf = ({ access }: Rpc): number =>
       access === "recipe" ? status.UNKNOWN : status.PERMISSION_DENIED;

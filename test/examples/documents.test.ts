@@ -177,7 +177,7 @@ describe("programs in the documents", () => {
 
 describe("commands in the documents", () => {
   /** What stands for something else, needs more machines, asks questions or never ends. */
-  const incomplete = /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top)\b/;
+  const incomplete = /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top|revert)\b/;
   // test/conformance/migrating.test.ts and test/deploy/first-cluster.system.test.ts run their
   // pages.
   const manuals =
@@ -201,7 +201,9 @@ describe("commands in the documents", () => {
       const tools = `quoratectl() ${quoratectl}\netcdctl() ${quoratectl}`;
       const options = { cwd: folder, env, timeout };
       await symlink(join(root, "dist"), join(folder, "dist"));
-      for (const command of commands) {
+      // Mistakes for the manual to find and undo.
+      const mistakes = ["etcdctl put config/a b", "redis-cli -p 2379 SET a b"];
+      for (const command of [...mistakes, "redis-cli -p 2379 FLUSHDB", ...commands]) {
         const script = `${tools}\n${placed(command, new Map())}`;
         // Like etcdctl's, some answers go to standard error. A command that fails rejects.
         const { stdout, stderr } = await run("sh", ["-c", script], options);

@@ -250,6 +250,11 @@ describe.each(roles)("%s", (role) => {
     await gives("auth/user/delete", { name: "u" }, { header });
   });
 
+  test("the trash", async () => {
+    await gives("trash/list", {}, { header });
+    await refuses("trash/restore", { id: "7" }, [404, 5, "etcdserver: the trash has no such entry"]);
+  });
+
   test("every path was asked", () => {
     expect(Object.keys(gatewayRoutes).filter((route) => !called.has(route))).toEqual([]);
   });
