@@ -22,7 +22,7 @@ import type { OnPart, PendingProposals } from "./pending-proposals.ts";
 import { ProposalQueue } from "./proposal-queue.ts";
 
 interface ProposerParts extends Pick<Environment, "config" | "clock" | "metrics" | "lifecycle"> {
-  readonly driver: Pick<RaftDriver, "propose" | "status" | "raft">;
+  readonly driver: Pick<RaftDriver, "propose" | "status" | "isLeader" | "raft">;
   readonly machine: Pick<StateMachine, "state" | "applied" | "appliedTerm" | "backlogMs">;
   readonly deadlines: Pick<RequestDeadlines, "deadlineMs">;
   readonly proposals: PendingProposals;
@@ -100,8 +100,11 @@ export class Proposer {
   beforeCommands(commands: readonly Uint8Array[]): void {
     this.proposeBump();
     this.#beforeCommands(commands);
-    const unixSeconds = commandSecondsOf(this.#parts.clock.wallMs());
-    commands.forEach((command) => setCommandSeconds(command, unixSeconds));
+    // What a former leader repeats is an entry of its log, whose bytes must not change.
+    if (this.#parts.driver.isLeader) {
+      const unixSeconds = commandSecondsOf(this.#parts.clock.wallMs());
+      commands.forEach((command) => setCommandSeconds(command, unixSeconds));
+    }
   }
 
   /** Members of release 0.2 would stop at a command that has a time. */

@@ -45,3 +45,17 @@ test("its client is soon answered, and the command takes effect once", async () 
   expect(heard).toBe("put");
   expect(await versionOf(cluster, "lost")).toBe(1);
 });
+
+test("repeats a proposal without changing the time of its entry", async () => {
+  const cluster = await VirtualCluster.start(3, { isNewCluster: true });
+  const { leader, follower, world } = cluster;
+  const outcomes: string[] = [];
+  world.kill(follower, false);
+  cluster.setCut(leader, true);
+  cluster.put(leader, "key", (outcome) => outcomes.push(outcome));
+  await cluster.run(4 * electionTimeoutMs);
+  // Only it can win, with the longer log. The run fails if the entry differs from that on its disk.
+  cluster.setCut(leader, false);
+  await cluster.run(4 * electionTimeoutMs);
+  expect(outcomes).toEqual(["put"]);
+});
