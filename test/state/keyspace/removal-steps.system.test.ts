@@ -61,6 +61,8 @@ it.each<[string, string | number, string]>([
     } else {
       addItems(world, adding);
     }
+    // From the next level on a flush goes to the trash.
+    world.featureLevel = release02Level;
     world.run(deleting);
     return stepsToEmpty(world, level);
   });

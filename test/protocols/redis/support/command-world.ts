@@ -1,6 +1,6 @@
 // Runs commands on a data store in memory, without a server.
 
-import { fromUtf8, utf8 } from "../../../../src/base/index.ts";
+import { fromUtf8, newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
 import { BlockingAttempts } from "../../../../src/protocols/redis/commands/blocking/attempts.ts";
 import type { WaitQueueChanges } from "../../../../src/protocols/redis/commands/blocking/wait-queues.ts";
 import { isWrite } from "../../../../src/protocols/redis/commands/command.ts";
@@ -78,6 +78,8 @@ export class CommandWorld {
   streamNodeEntries = 0;
   streamNodeBytes = 0;
   lacksFollowers = false;
+  /** For writes. */
+  featureLevel: number = newestFeatureLevel;
   #seed = 1;
   /** While commands are executed together. */
   #shared: KeySpace | undefined;
@@ -157,7 +159,9 @@ export class CommandWorld {
     name: string,
     args: readonly Uint8Array[],
   ): Reply {
-    const execution = new Execution(keySpace, this.nowMs, this.#seed++, scriptRuntime, this);
+    const { nowMs, featureLevel } = this;
+    const limits = { featureLevel };
+    const execution = new Execution(keySpace, nowMs, this.#seed++, scriptRuntime, this, limits);
     const reply = execution.run(databaseIndex, name, args);
     const isNew = ({ eventClass }: KeyEvent): boolean => eventClass === "n";
     this.called = execution.calledByScripts;
