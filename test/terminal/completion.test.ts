@@ -63,37 +63,43 @@ function start(shell: (typeof shells)[number]): Tmux {
   });
 }
 
-/** Types `text` on an empty line, presses Tab, and waits for what the line becomes. */
-async function complete(tmux: Tmux, text: string, expected: string): Promise<void> {
-  await tmux.press("C-u");
-  await tmux.type(`quoratectl ${text}`);
-  await tmux.until(`> quoratectl ${text}`);
-  await tmux.press("Tab");
-  await tmux.until(`> quoratectl ${expected}`);
-}
+describe.each(shells)("in %s", { timeout: 90_000 }, (shell) => {
+  let tmux: Tmux | undefined;
+  const isInstalled = installed(["tmux", shell]);
 
-describe.each(shells)("in %s", (shell) => {
-  test.skipIf(!installed(["tmux", shell]))(
-    "commands, flags, their values, keys and files",
-    async () => {
-      await using tmux = start(shell);
+  /** Types `text` on an empty line, and presses Tab. */
+  async function tab(text: string): Promise<Tmux> {
+    if (tmux === undefined) {
+      tmux = start(shell);
       await tmux.until(/^> $|^>$/m);
-      await complete(tmux, "snap", "snapshot");
-      await complete(tmux, "get --write-o", "get --write-out=");
-      await complete(tmux, "get --write-out=ta", "get --write-out=table");
-      await complete(tmux, "get pl", "get plain");
-      await complete(tmux, "get /ap", "get /app/");
-      await complete(tmux, "put /app/b", "put /app/b/");
-      await complete(tmux, "get /col:", shell === "fish" ? "get /col:x" : "get /col:x=1");
-      await complete(tmux, "get /with", "get /with\\ space/");
-      await complete(tmux, "snapshot status backup-of", "snapshot status backup-of-today.db");
-      await tmux.press("C-u");
-      await tmux.type("quoratectl get /app/");
-      await tmux.press("Tab");
-      await tmux.press("Tab");
-      const screen = await tmux.until("/app/b/");
-      expect(screen).toContain("/app/a");
-    },
-    90_000,
-  );
+    }
+    await tmux.press("C-u");
+    await tmux.type(`quoratectl ${text}`);
+    await tmux.until(`> quoratectl ${text}`);
+    await tmux.press("Tab");
+    return tmux;
+  }
+
+  afterAll(() => tmux?.[Symbol.asyncDispose]());
+
+  test.runIf(isInstalled).each([
+    ["snap", "snapshot"],
+    ["get --write-o", "get --write-out="],
+    ["get --write-out=ta", "get --write-out=table"],
+    ["get pl", "get plain"],
+    ["get /ap", "get /app/"],
+    ["put /app/b", "put /app/b/"],
+    ["get /col:", shell === "fish" ? "get /col:x" : "get /col:x=1"],
+    ["get /with", "get /with\\ space/"],
+    ["snapshot status backup-of", "snapshot status backup-of-today.db"],
+  ])("%s becomes %s", async (text, expected) => {
+    const line = `> quoratectl ${expected}`;
+    expect(await (await tab(text)).until(line)).toContain(line);
+  });
+
+  test.runIf(isInstalled)("a second Tab lists the keys", async () => {
+    const terminal = await tab("get /app/");
+    await terminal.press("Tab");
+    expect(await terminal.until("/app/b/")).toContain("/app/a");
+  });
 });

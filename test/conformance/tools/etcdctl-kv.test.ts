@@ -29,7 +29,7 @@ function use(role: (typeof roles)[number]) {
   };
 }
 
-describe.runIf(etcdctlInstalled).concurrent.each(roles)("%s", (role) => {
+describe.runIf(etcdctlInstalled).each(roles)("%s", (role) => {
   test("put and get", async () => {
     const { ctl, prefix } = use(role);
     expect(await ctl(["put", `${prefix}a`, "hello"])).toBe("OK\n");

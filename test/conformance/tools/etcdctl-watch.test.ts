@@ -100,7 +100,7 @@ describe.runIf(etcdctlInstalled).concurrent.each(roles)("%s", (role) => {
   });
 
   test("lease: grant, list, time to live, renewal, revocation", async () => {
-    const { ctl, endpoint, grant, prefix, start } = use(role);
+    const { ctl, grant, prefix, start } = use(role);
     expect(await ctl(["lease", "grant", "60"])).toMatch(
       /^lease [0-9a-f]{16} granted with TTL\(60s\)\n$/,
     );
@@ -121,6 +121,12 @@ describe.runIf(etcdctlInstalled).concurrent.each(roles)("%s", (role) => {
     await renewing.until(`lease ${lease} keepalived with TTL(50)\n`);
     expect(await ctl(["lease", "revoke", lease])).toBe(`lease ${lease} revoked\n`);
     expect(await ctl(["get", prefix, "--prefix"])).toBe("");
+  });
+
+  test("lease: one that was revoked", async () => {
+    const { ctl, endpoint, grant } = use(role);
+    const lease = await grant(50);
+    await ctl(["lease", "revoke", lease]);
     expect(await ctl(["lease", "timetolive", lease])).toBe(`lease ${lease} already expired\n`);
     const gone = await run(endpoint, ["lease", "revoke", lease]);
     expect(gone).toMatchObject({

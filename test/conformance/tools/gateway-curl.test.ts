@@ -252,7 +252,11 @@ describe.each(roles)("%s", (role) => {
 
   test("the trash", async () => {
     await gives("trash/list", {}, { header });
-    await refuses("trash/restore", { id: "7" }, [404, 5, "etcdserver: the trash has no such entry"]);
+    await refuses("trash/restore", { id: "7" }, [
+      404,
+      5,
+      "etcdserver: the trash has no such entry",
+    ]);
   });
 
   test("every path was asked", () => {

@@ -1,7 +1,7 @@
 // The leader sizes each removal chunk by the average record. Among millions of small ones it must
 // not take hundreds of huge ones at once: every member would hold them in memory together.
 
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { maintainData } from "../../../src/state/apply/data-maintenance.ts";
 import { release02Level, utf8 } from "../../../src/base/index.ts";
 import { findEvictable, KeySpace, noMetadata } from "../../../src/state/keyspace/index.ts";
@@ -44,7 +44,7 @@ function stepsToEmpty({ store, nowMs }: CommandWorld, level: number): number {
   return steps;
 }
 
-it.each<[string, string | number, string]>([
+describe.each<[string, string | number, string]>([
   ["members of a set", "SADD s #", "DEL s"],
   ["members of many sets", "SADD @ #", "FLUSHALL"],
   ["keys of an emptied database", "SET # 1", "FLUSHALL"],
@@ -53,8 +53,11 @@ it.each<[string, string | number, string]>([
   ["expired fields of hashes with long names", "HSETEX # PX 5 FIELDS 1 f 1", "DBSIZE"],
   ["expired items", 5, "DBSIZE"],
   ["items of an emptied database", 9_000, "FLUSHALL"],
-])("removes 40 MiB of %s in three steps, or in one at level 17", (_, adding, deleting) => {
-  const steps = [17, release02Level].map((level) => {
+])("40 MiB of %s", (_, adding, deleting) => {
+  it.each([
+    [1, 17],
+    [3, release02Level],
+  ])("are removed in %i steps at level %i", (steps, level) => {
     const world = new CommandWorld();
     if (typeof adding === "string") {
       add(world, adding);
@@ -64,9 +67,8 @@ it.each<[string, string | number, string]>([
     // From the next level on a flush goes to the trash.
     world.featureLevel = release02Level;
     world.run(deleting);
-    return stepsToEmpty(world, level);
+    expect(stepsToEmpty(world, level)).toBe(steps);
   });
-  expect(steps).toEqual([1, 3]);
 });
 
 /** Wants all space, and takes keys to be tiny. */

@@ -10,25 +10,18 @@ const seeds =
   only === undefined ? Array.from({ length: 100 }, (_, i) => i + 1) : [Number.parseInt(only, 10)];
 
 describe("store model", () => {
-  it("answers as the model does, whatever is evicted, compacted or lost", () => {
-    const sum = emptyTally();
-    for (const seed of seeds) {
-      let workload: Workload | undefined;
-      try {
-        workload = new Workload(seed);
-        workload.run(400);
-      } catch (error) {
-        throw new Error(`seed ${seed}: ${String(error)}`, { cause: error });
-      }
-      for (const name of Object.keys(sum) as (keyof Tally)[]) {
-        sum[name] += workload.tally[name];
-      }
+  const sum = emptyTally();
+
+  it.each(seeds)("answers as the model, whatever is evicted, compacted or lost: %i", (seed) => {
+    const workload = new Workload(seed);
+    workload.run(400);
+    for (const name of Object.keys(sum) as (keyof Tally)[]) {
+      sum[name] += workload.tally[name];
     }
-    // A run in which little happened proves nothing.
-    if (only === undefined) {
-      for (const count of Object.values(sum)) {
-        expect(count).toBeGreaterThan(100);
-      }
-    }
-  }, 120_000);
+    expect(Math.max(...Object.values(workload.tally))).toBeGreaterThan(0);
+  });
+
+  it.runIf(only === undefined)("has met each kind of event often", () => {
+    expect(Math.min(...Object.values(sum))).toBeGreaterThan(100);
+  });
 });

@@ -2,7 +2,7 @@
 // error.
 
 import { connect } from "node:net";
-import { expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { SeededRng } from "../../../../src/base/index.ts";
 import { sessionCommands } from "../../../../src/protocols/redis/admin/commands.ts";
 import { settingNames } from "../../../../src/protocols/redis/admin/config/setting-table.ts";
@@ -11,7 +11,9 @@ import { chosenSeed } from "../../../support/seed.ts";
 import { type CommandLine, encodeLines } from "../compare/connection.ts";
 
 const seed = chosenSeed();
-const connectionCount = 600;
+const rng = new SeededRng(seed);
+const parts = [1, 2, 3, 4, 5];
+const connectionsEach = 120;
 const together = 6;
 const linesEach = 20;
 
@@ -39,7 +41,7 @@ const forms = sessionCommands
   )
   .filter(({ words }) => !waiting.has(words.join(" ")));
 
-function randomLine(rng: SeededRng): CommandLine {
+function randomLine(): CommandLine {
   const pick = <T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
   if (rng.below(5) === 0) {
     return pick(ordinary).split(" ");
@@ -64,17 +66,27 @@ function answersTo(
   });
 }
 
-test(`a member answers or refuses all of them (seed ${seed})`, async () => {
-  await using cluster = await ClusterProcesses.start(1);
-  const [member] = cluster.members as [MemberProcess];
+let cluster: ClusterProcesses;
+let member: MemberProcess;
+
+beforeAll(async () => {
+  cluster = await ClusterProcesses.start(1);
+  [member] = cluster.members as [MemberProcess];
+});
+
+afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+test("a member takes no inherited property for a setting", async () => {
   for (const name of inherited) {
     expect(await answersTo(member, [["config", "set", name, "1"]])).toMatch(/^-ERR Unknown option/);
     expect(await answersTo(member, [["debug", "protocol", name]])).toMatch(/^-ERR Wrong protocol/);
   }
-  const rng = new SeededRng(seed);
-  for (let count = 0; count < connectionCount; count += together) {
+});
+
+test.each(parts)(`it answers or refuses all of them, part %i (seed ${seed})`, async () => {
+  for (let count = 0; count < connectionsEach; count += together) {
     const dialogs = Array.from({ length: together }, () =>
-      Array.from({ length: linesEach }, () => randomLine(rng)),
+      Array.from({ length: linesEach }, () => randomLine()),
     );
     const answers = await Promise.all(dialogs.map((lines) => answersTo(member, lines)));
     expect(answers.join("").includes("internal error"), member.log).toBe(false);

@@ -1,6 +1,6 @@
 // Commands on more keys than the caches hold come to an end, whatever else goes on.
 
-import { expect, it, onTestFinished, vi } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { nobody, SeededRng } from "../../../../src/base/index.ts";
 import type { Executor } from "../../../../src/protocols/redis/index.ts";
 import { VirtualEngine } from "../../../sim/devices/virtual-engine.ts";
@@ -43,36 +43,42 @@ function watchLoads(): () => number {
   return () => loadingMax;
 }
 
-it("ends a read of all keys while others read and write", async () => {
-  const redis = await startFilled();
-  const rng = new SeededRng(1);
-  const values = await redis.on(redis.cluster.leader, async (data) => {
-    let isDone = false;
-    const others = ["GET", "STRLEN", "GET", "PERSIST"].map(async (name) => {
-      for (let left = 2_000; !isDone; left--) {
-        expect(left).toBeGreaterThan(0);
-        await send(data, `${name} key${rng.below(keyCount)}`);
-      }
-    });
-    const reading = send(data, `MGET ${keys.join(" ")}`).finally(() => {
-      isDone = true;
-    });
-    return (await Promise.all([reading, ...others]))[0];
-  });
-  expect(values).toEqual(keys.map(() => value));
-});
+describe("with small caches", () => {
+  let redis: RedisCluster;
 
-it("loads for a few of many wide reads at a time", async () => {
-  const redis = await startFilled();
-  const { leader } = redis.cluster;
-  const loadingMax = watchLoads();
-  const parts = Array.from({ length: 60 }, (_, at) => keys.slice(at * 200, at * 200 + 200));
-  const values = await redis.on(leader, (data) =>
-    Promise.all(parts.map((part) => send(data, `MGET ${part.join(" ")}`))),
-  );
-  expect(values.flat()).toEqual(keys.map(() => value));
-  expect(loadingMax()).toBeGreaterThan(200);
-  expect(loadingMax()).toBeLessThan(2_000);
+  beforeEach(async () => {
+    redis = await startFilled();
+  });
+
+  it("ends a read of all keys while others read and write", async () => {
+    const rng = new SeededRng(1);
+    const values = await redis.on(redis.cluster.leader, async (data) => {
+      let isDone = false;
+      const others = ["GET", "STRLEN", "GET", "PERSIST"].map(async (name) => {
+        for (let left = 2_000; !isDone; left--) {
+          expect(left).toBeGreaterThan(0);
+          await send(data, `${name} key${rng.below(keyCount)}`);
+        }
+      });
+      const reading = send(data, `MGET ${keys.join(" ")}`).finally(() => {
+        isDone = true;
+      });
+      return (await Promise.all([reading, ...others]))[0];
+    });
+    expect(values).toEqual(keys.map(() => value));
+  });
+
+  it("loads for a few of many wide reads at a time", async () => {
+    const { leader } = redis.cluster;
+    const loadingMax = watchLoads();
+    const parts = Array.from({ length: 60 }, (_, at) => keys.slice(at * 200, at * 200 + 200));
+    const values = await redis.on(leader, (data) =>
+      Promise.all(parts.map((part) => send(data, `MGET ${part.join(" ")}`))),
+    );
+    expect(values.flat()).toEqual(keys.map(() => value));
+    expect(loadingMax()).toBeGreaterThan(200);
+    expect(loadingMax()).toBeLessThan(2_000);
+  });
 });
 
 it("loads a few of many large values at a time", async () => {
