@@ -1,13 +1,10 @@
-// Random runs of the store, compared with a naive model at every reply. A failure names its seed:
-// MVCC_SEED=n runs that one alone.
+// Random runs of the store, compared with a naive model at every reply. A title ends in its seed.
 
 import { describe, expect, it } from "vitest";
 import { emptyTally, type Tally } from "./support/tally.ts";
 import { Workload } from "./support/workload.ts";
 
-const only = process.env["MVCC_SEED"];
-const seeds =
-  only === undefined ? Array.from({ length: 100 }, (_, i) => i + 1) : [Number.parseInt(only, 10)];
+const seeds = Array.from({ length: 100 }, (_, i) => i + 1);
 
 describe("store model", () => {
   const sum = emptyTally();
@@ -21,7 +18,7 @@ describe("store model", () => {
     expect(Math.max(...Object.values(workload.tally))).toBeGreaterThan(0);
   });
 
-  it.runIf(only === undefined)("has met each kind of event often", () => {
+  it("has met each kind of event often", () => {
     expect(Math.min(...Object.values(sum))).toBeGreaterThan(100);
   });
 });
