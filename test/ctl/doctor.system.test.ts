@@ -340,6 +340,9 @@ describe("of real clusters", () => {
     }[];
     expect(json.map(({ role }) => role).sort()).toEqual(["follower", "follower", "leader"]);
     await cluster.members[2]?.stop("SIGKILL");
+    // It may have been the leader, and a write shows that the others have one.
+    const write = () => control([`--endpoints=${cluster.endpoints[0]}`, "put", "key", "value"]);
+    await expect.poll(write).toMatchObject({ exit: 0 });
     const { exit, out } = await control([at, "doctor"]);
     expect({ exit, out }).toMatchObject({ exit: 5 });
     expect(out).toMatch(/PROBLEM node3 \(127\.0\.0\.1:\d+\) does not answer: connect ECONNREFUSED/);

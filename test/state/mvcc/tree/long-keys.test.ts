@@ -1,6 +1,6 @@
 // Offsets within a page have 24 bits, which is space for one of the longest keys and not for two.
 
-import { expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { noLease, SeededRng, storedKeyBytesMax } from "../../../../src/base/index.ts";
 import { chosenSeed } from "../../../support/seed.ts";
 import { ColdStore } from "../support/cold-store.ts";
@@ -39,12 +39,19 @@ it("loads few more long keys than a listing has space for", () => {
   expect(list().map(([first]) => first)).toEqual([1, 2, 3, 4, 5]);
 });
 
-it("keeps the longest keys through writes, rollbacks, compactions and restarts", () => {
+describe("the longest keys last through writes, rollbacks, compactions and restarts", () => {
   const rng = new SeededRng(chosenSeed());
-  const cold = new ColdStore();
-  const keys = keysOf(storedKeyBytesMax + 64);
-  const versions = keys.map(() => 0);
-  for (let step = 0; step < 16; step++) {
+  let cold: ColdStore;
+  let keys: Uint8Array[];
+  let versions: number[];
+
+  beforeAll(() => {
+    cold = new ColdStore();
+    keys = keysOf(storedKeyBytesMax + 64);
+    versions = keys.map(() => 0);
+  });
+
+  function step(): void {
     const at = rng.below(keys.length);
     const key = keys[at] as Uint8Array;
     if (rng.below(4) === 0) {
@@ -62,10 +69,14 @@ it("keeps the longest keys through writes, rollbacks, compactions and restarts",
       put(cold, key);
       (versions[at] as number)++;
     }
-    if (step % 4 === 3) {
-      cold.checkpoint();
-      cold.reopen();
-      expect(versionsOf(cold, keys)).toEqual(versions);
-    }
   }
+
+  it.each([1, 2, 3, 4])("round %i", () => {
+    for (let count = 0; count < 4; count++) {
+      step();
+    }
+    cold.checkpoint();
+    cold.reopen();
+    expect(versionsOf(cold, keys)).toEqual(versions);
+  });
 });
