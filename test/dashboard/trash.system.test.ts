@@ -52,7 +52,15 @@ describe.skipIf(!hasBrowser())("undoing a mistake in the dashboard", { timeout: 
     await pressIn(page, "Restore");
     await expectAccessible(page);
     expect(await redis.get("a")).toBeNull();
+    // A list that fails tells nothing of how far the restore is.
+    const outage = { status: 503, json: { code: 14, message: "etcdserver: no leader" } };
+    await page.route("**/trash/list", (route) => route.fulfill(outage));
     await pressIn(page, "Restore now");
+    await expect.poll(() => redis.get("a")).toBe("old");
+    await page.waitForResponse("**/trash/list");
+    await shows("The trash cannot be shown. No leader.");
+    expect(await page.locator("#trash-state").textContent()).toBe("");
+    await page.unroute("**/trash/list");
     await shows("Restored 2 keys of database 0.");
     await shows("The trash is empty.");
     expect(await redis.mget("a", "b")).toEqual(["old", "new"]);

@@ -51,6 +51,7 @@ export class TrashView implements View {
     let emptyText = "The trash is empty.";
     try {
       this.#items = (await this.#gateway.call<{ items?: Item[] }>("trash/list", {})).items ?? [];
+      this.#reportRestored();
     } catch (error) {
       if (!(error instanceof GatewayError) || error.wantsSignIn) {
         throw error;
@@ -58,13 +59,16 @@ export class TrashView implements View {
       this.#items = [];
       emptyText = `The trash cannot be shown. ${failureText(error)}`;
     }
+    show(found("trash-list-none"), emptyText);
+    this.#render();
+  }
+
+  #reportRestored(): void {
     const restored = this.#restored;
     if (restored !== undefined && !this.#items.some(({ id }) => id === restored.id)) {
       this.#restored = undefined;
       show(found("trash-state"), element("p", {}, restored.text));
     }
-    show(found("trash-list-none"), emptyText);
-    this.#render();
   }
 
   #render(): void {
