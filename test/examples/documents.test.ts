@@ -177,7 +177,7 @@ describe("programs in the documents", () => {
 
 describe("commands in the documents", () => {
   /** What stands for something else, needs more machines, asks questions or never ends. */
-  const incomplete = /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top|revert)\b/;
+  const incomplete = /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top)\b/;
   // test/conformance/migrating.test.ts and test/deploy/first-cluster.system.test.ts run their
   // pages.
   const manuals =
@@ -204,7 +204,8 @@ describe("commands in the documents", () => {
       // Mistakes for the manual to find and undo.
       const mistakes = ["etcdctl put config/a b", "redis-cli -p 2379 SET a b"];
       for (const command of [...mistakes, "redis-cli -p 2379 FLUSHDB", ...commands]) {
-        const script = `${tools}\n${placed(command, new Map())}`;
+        // The member is not yet minutes old.
+        const script = `${tools}\n${placed(command, new Map()).replace("5m ago", "0s ago")}`;
         // Like etcdctl's, some answers go to standard error. A command that fails rejects.
         const { stdout, stderr } = await run("sh", ["-c", script], options);
         expect(stdout + stderr, command).not.toBe("");
