@@ -84,7 +84,7 @@ export default defineConfig({
     projects: [
       // More workers than there are cores, as a rule: many tests wait for time to pass.
       group("unit", 0, 4, ["test/**/*.test.ts"], [...system, busy, cluster, installed]),
-      group("system", 1, 4, system, [installed]),
+      group("system", 1, 3, system, [installed]),
       group("busy", 2, 1, [busy], []),
       group("cluster", 3, 2, [cluster], []),
       group("installed", 4, 1, [installed], []),

@@ -29,7 +29,7 @@ function use(role: (typeof roles)[number]) {
   };
 }
 
-describe.runIf(etcdctlInstalled).concurrent.each(roles)("%s", (role) => {
+describe.runIf(etcdctlInstalled).each(roles)("%s", (role) => {
   test("watch: a history, then what happens", async () => {
     const { ctl, prefix, revisionOf, start } = use(role);
     await ctl(["put", `${prefix}a`, "1"]);
@@ -104,13 +104,16 @@ describe.runIf(etcdctlInstalled).concurrent.each(roles)("%s", (role) => {
     expect(await ctl(["lease", "grant", "60"])).toMatch(
       /^lease [0-9a-f]{16} granted with TTL\(60s\)\n$/,
     );
+    const askedMs = performance.now();
     const lease = await grant(50);
     await ctl(["put", `${prefix}b`, "x", `--lease=${lease}`]);
     await ctl(["put", `${prefix}a`, "x", `--lease=${lease}`]);
     expect(await ctl(["lease", "list"])).toContain(`${lease}\n`);
-    expect(await ctl(["lease", "timetolive", lease])).toMatch(
-      new RegExp(`^lease ${lease} granted with TTL\\(50s\\), remaining\\((4\\d|50)s\\)\n$`),
-    );
+    const told = new RegExp(`^lease ${lease} granted with TTL\\(50s\\), remaining\\((\\d+)s\\)\n$`);
+    const remainingSeconds = Number(told.exec(await ctl(["lease", "timetolive", lease]))?.[1]);
+    const passedSeconds = Math.ceil((performance.now() - askedMs) / 1_000);
+    expect(remainingSeconds).toBeGreaterThanOrEqual(50 - passedSeconds);
+    expect(remainingSeconds).toBeLessThanOrEqual(50);
     expect(await ctl(["lease", "timetolive", lease, "--keys"])).toContain(
       `attached keys([${prefix}a ${prefix}b])\n`,
     );

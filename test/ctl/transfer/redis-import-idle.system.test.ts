@@ -6,7 +6,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { runControl } from "../../../src/ctl/main.ts";
 import { RedisConnection } from "../../../src/ctl/transfer/redis/redis-connection.ts";
 import { isRedisInstalled, RedisServer } from "../../protocols/redis/compare/redis-server.ts";
@@ -30,14 +30,15 @@ it.each(["checking", "importing"])("shows its progress and hears Ctrl-C while %s
   const io = new MemoryIo("", { ...terminal, errors });
   // Progress is shown only for what takes long.
   let nowMs = performance.now();
-  const clock = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 1_000));
-  onTestFinished(() => clock.mockRestore());
-  vi.spyOn(io, "errorWrite").mockImplementation((text) => {
+  // No spies, which would record each of very many calls.
+  performance.now = () => (nowMs += 1_000);
+  onTestFinished(() => void Reflect.deleteProperty(performance, "now"));
+  io.errorWrite = (text) => {
     if (text.includes(what)) {
       // Like a signal, it needs a turn of the event loop.
       setImmediate(() => io.interrupt());
     }
-  });
+  };
   const args = [
     `--endpoints=${cluster.endpoints[0]}`,
     "import",

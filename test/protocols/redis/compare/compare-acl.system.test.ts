@@ -67,14 +67,14 @@ async function ask(connection: Connection, lines: readonly CommandLine[]): Promi
   );
 }
 
-it.skipIf(!isRedisInstalled())("permits what redis-server permits", async () => {
+it.skipIf(!isRedisInstalled()).each([0, 1, 2])("permits as redis-server: part %i", async (part) => {
   await using server = await RedisServer.start();
   await using member = await startTestNode();
   using here = await Connection.open(portOf(member));
   using there = await Connection.open(server.port);
-  const rng = new SeededRng(chosenSeed());
+  const rng = new SeededRng(chosenSeed() + part);
   const verdicts = new Set<string>();
-  for (let round = 0; round < 150; round++) {
+  for (let round = 0; round < 50; round++) {
     // What a command that fails names as its keys is of no account.
     const drawn = drawSequence(rng).filter((line) => !isStricterHere(line));
     const results = await ask(there, drawn);

@@ -1,7 +1,8 @@
 // Listen-only clients would not notice that their member is partitioned.
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { type MemberId, must, noMember } from "../../../../src/base/index.ts";
+import { type MemberId, must, noMember, utf8 } from "../../../../src/base/index.ts";
+import { connect } from "../../../../src/client/transport/index.ts";
 import { PartitionDetector } from "../../../../src/protocols/redis/tracking/partition-detector.ts";
 import { startTestCluster, type TestMember } from "../../../../src/testing/index.ts";
 import { RawClient, talk } from "../support/front-end-world.ts";
@@ -73,10 +74,11 @@ it("subscribers are disconnected if their member skips messages, not if it is on
   expect(await subscriber.reads(message)).toBe(message);
 
   await cluster.isolate(follower);
-  const mebibyte = "x".repeat(1024 * 1024);
-  // More than a leader keeps of its log.
-  for (let count = 0; count < 100; count++) {
-    await writer.send(["PUBLISH", "other", mebibyte]);
+  await writer.send("PUBLISH other skipped");
+  // More entries than a leader keeps of its log.
+  await using filler = connect({ endpoints: [leader.clientUrl] });
+  for (let round = 0; round < 60; round++) {
+    await Promise.all(Array.from({ length: 200 }, () => filler.put({ key: utf8("key") })));
   }
   cluster.heal();
   await expect.poll(() => subscriber.socket.readableEnded, patience).toBe(true);

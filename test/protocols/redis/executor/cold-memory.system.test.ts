@@ -1,6 +1,6 @@
 // How much logged commands load from disk at a time.
 
-import { expect, it, onTestFinished, vi } from "vitest";
+import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
 import { RecordStore } from "../../../../src/state/records/index.ts";
@@ -55,16 +55,23 @@ it("loads ahead for a few of many commands on large values", async () => {
   expect(bytesMax()).toBeLessThan(30 * mebibyte);
 });
 
-it("does not keep a block for each of many small elements", async () => {
-  const redis = await RedisCluster.start(1, sizes);
-  const push = "redis.call('rpush', 'jobs', job) redis.call('rpush', 'ids', i)";
-  for (let round = 0; round < 14; round++) {
-    await evaluate(redis, `local job = ('x'):rep(7000) for i = 1, 1000 do ${push} end`);
-  }
-  await redis.cluster.run(5_000);
-  const bytesMax = watchMemory();
-  expect(await evaluate(redis, "return #redis.call('lrange', 'ids', 0, -1)")).toEqual([14_000]);
-  expect(bytesMax()).toBeLessThan(60 * mebibyte);
+describe("with small elements between large ones", () => {
+  let redis: RedisCluster;
+
+  beforeAll(async () => {
+    redis = await RedisCluster.start(1, sizes);
+    const push = "redis.call('rpush', 'jobs', job) redis.call('rpush', 'ids', i)";
+    for (let round = 0; round < 14; round++) {
+      await evaluate(redis, `local job = ('x'):rep(7000) for i = 1, 1000 do ${push} end`);
+    }
+    await redis.cluster.run(5_000);
+  });
+
+  it("does not keep a block for each of them", async () => {
+    const bytesMax = watchMemory();
+    expect(await evaluate(redis, "return #redis.call('lrange', 'ids', 0, -1)")).toEqual([14_000]);
+    expect(bytesMax()).toBeLessThan(60 * mebibyte);
+  });
 });
 
 it("lists no more of a collection than a command may read", () => {

@@ -1,9 +1,10 @@
 // Large values and long transactions: what a member takes, and what they may cost it.
 
 import { expect, onTestFinished, test } from "vitest";
-import { silentLogger, utf8 } from "../../../../src/base/index.ts";
+import { type Clock, silentLogger, utf8 } from "../../../../src/base/index.ts";
 import { connect } from "../../../../src/client/transport/index.ts";
 import { BufferedTotal } from "../../../../src/net/listener/index.ts";
+import { realClock } from "../../../../src/node/index.ts";
 import { RequestParser } from "../../../../src/protocols/redis/resp/request-parser.ts";
 import { startServer } from "../../../../src/server/member-server.ts";
 import { configOf } from "../../../../src/server/node-options.ts";
@@ -14,8 +15,11 @@ const mebibyte = 1024 * 1024;
 const request = (...words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 
-async function open(buffered: BufferedTotal): Promise<FrontEndWorld> {
-  const world = await FrontEndWorld.open(buffered);
+/** However slow the machine is, no client counts as stalled and loses its reservation. */
+const patientClock: Clock = { ...realClock, after: () => ({ cancel: () => undefined }) };
+
+async function open(buffered: BufferedTotal, clock?: Clock): Promise<FrontEndWorld> {
+  const world = await FrontEndWorld.open(buffered, {}, undefined, clock);
   onTestFinished(() => world[Symbol.asyncDispose]());
   return world;
 }
@@ -64,7 +68,7 @@ test("a long transaction is done as a whole, or refused as a whole", async () =>
 }, 60_000);
 
 test("more large requests than the memory holds are queued, and none is refused", async () => {
-  const world = await open(new BufferedTotal(48 * mebibyte));
+  const world = await open(new BufferedTotal(48 * mebibyte), patientClock);
   const value = "v".repeat(6 * mebibyte);
   const single = request("STRLEN", value);
   const transaction = request("MULTI") + request("STRLEN", value.slice(0, 100_000)).repeat(60);
@@ -79,7 +83,7 @@ test("more large requests than the memory holds are queued, and none is refused"
 });
 
 test("so do values below a mebibyte, however many clients begin one", async () => {
-  const world = await open(new BufferedTotal(48 * mebibyte));
+  const world = await open(new BufferedTotal(48 * mebibyte), patientClock);
   const sent = request("STRLEN", "v".repeat(900_000));
   const clients = Array.from({ length: 100 }, () => world.connect());
   // Its answer shows that the length behind it was read.
@@ -98,7 +102,7 @@ test.for([
   ["shorter values", request("EXISTS", ...Array<string>(8).fill("v".repeat(120_000))), ":0\r\n"],
 ] as const)("and as many bytes in %s", async ([, sent, expected]) => {
   const buffered = new BufferedTotal(64 * mebibyte);
-  const world = await open(buffered);
+  const world = await open(buffered, patientClock);
   const clients = Array.from({ length: 100 }, () => world.connect());
   // All arrive at the same pace, as over a network.
   for (let at = 0; at < sent.length; at += 50_000) {

@@ -3,7 +3,12 @@
 import { connect, type Socket } from "node:net";
 import { expect } from "vitest";
 import { AuthStore } from "../../../../src/state/auth/index.ts";
-import { type Caller, MetricsRegistry, silentLogger } from "../../../../src/base/index.ts";
+import {
+  type Caller,
+  type Clock,
+  MetricsRegistry,
+  silentLogger,
+} from "../../../../src/base/index.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
 import { realClock } from "../../../../src/node/index.ts";
 import { AccessChanges } from "../../../../src/node/access/access-changes.ts";
@@ -132,12 +137,13 @@ export class FrontEndWorld implements AsyncDisposable {
     buffered: BufferedTotal = new BufferedTotal(),
     unreadLimits: Partial<UnreadLimits> = {},
     stateBytesMax?: number,
+    admissionClock: Clock = realClock,
   ): Promise<FrontEndWorld> {
     const data = new MemoryExecutor();
     const admission = new Admission({
       registry: new MetricsRegistry(),
       handle: member,
-      clock: realClock,
+      clock: admissionClock,
       logger: silentLogger,
       requestBytesMax: 1024 * 1024,
       stateBytesMax,
