@@ -34,6 +34,9 @@ function group(name: string, order: number, workers: number, include: string[], 
       include,
       exclude,
       maxWorkers: workers,
+      // For quick tests a worker keeps the modules that it has loaded. The others leave it with a
+      // large heap, in which later files take twice as long.
+      isolate: name !== "unit",
       execArgv: workers > 2 ? crowded : [],
       sequence: { groupOrder: order },
     },
@@ -71,8 +74,6 @@ export default defineConfig({
     hookTimeout: 60_000,
     // What is waited for comes later on a busy machine.
     expect: { poll: { timeout: 20_000 } },
-    // A worker keeps the modules that it has loaded; files share no state but what modules hold.
-    isolate: false,
     server: { deps: { external: [/\/dist\/.*\.js$/] } },
     // Programs that tests start on a terminal would inherit the wish of whoever runs the tests.
     env: { NO_COLOR: "" },
