@@ -52,15 +52,21 @@ describe.skipIf(!hasBrowser())("undoing a mistake in the dashboard", { timeout: 
     await pressIn(page, "Restore");
     await expectAccessible(page);
     expect(await redis.get("a")).toBeNull();
-    // A list that fails tells nothing of how far the restore is.
+    // A list that fails tells nothing of how far the restore is. It also takes the buttons away,
+    // so the outage begins with the restore.
     const outage = { status: 503, json: { code: 14, message: "etcdserver: no leader" } };
-    await page.route("**/trash/list", (route) => route.fulfill(outage));
+    let isDown = false;
+    await page.route("**/trash/*", (route) => {
+      const isList = route.request().url().endsWith("/list");
+      isDown ||= !isList;
+      return isDown && isList ? route.fulfill(outage) : route.continue();
+    });
     await pressIn(page, "Restore now");
     await expect.poll(() => redis.get("a")).toBe("old");
     await page.waitForResponse("**/trash/list");
     await shows("The trash cannot be shown. No leader.");
     expect(await page.locator("#trash-state").textContent()).toBe("");
-    await page.unroute("**/trash/list");
+    await page.unroute("**/trash/*");
     await shows("Restored 2 keys of database 0.");
     await shows("The trash is empty.");
     expect(await redis.mget("a", "b")).toEqual(["old", "new"]);

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { HoldLostError, Queue } from "../../../src/client/recipes/index.ts";
 import { Quorate } from "../../../src/client/sdk/index.ts";
-import type { TestCluster } from "../../../src/testing/index.ts";
+import { startTestNode, type TestCluster } from "../../../src/testing/index.ts";
 import { ClusterProcesses } from "../../support/processes.ts";
 import { threeMembers, underFaults } from "./chaos.ts";
 
@@ -79,15 +79,19 @@ describe("a queue", () => {
     ["one object", 8],
     ["an object each", 16],
   ] as const)("takes few calls for an item, with many workers and %s", async ([name, callsMax]) => {
-    await using own = new Quorate({ endpoints: cluster.endpoints });
-    await using shared = new Queue<number>(own, name);
+    // Calls that an election makes it repeat would be counted.
+    await using member = await startTestNode();
+    await using own = new Quorate({ endpoints: [member.endpoint] });
+    // An item whose claim ends in a stall is handed out again, after later ones.
+    const open = () => new Queue<number>(own, name, { ttlSeconds: 600 });
+    await using shared = open();
     const values = Array.from({ length: 60 }, (_, i) => i);
     for (const value of values) {
       await shared.push(value);
     }
     const txn = vi.spyOn(own.client, "txn");
     const items = await Promise.all(
-      values.map(() => (name === "one object" ? shared : new Queue<number>(own, name)).take()),
+      values.map(() => (name === "one object" ? shared : open()).take()),
     );
     expect(items.toSorted((a, b) => a.token - b.token).map(({ value }) => value)).toEqual(values);
     expect(txn.mock.calls.length / values.length).toBeLessThan(callsMax);

@@ -103,9 +103,10 @@ test("leaves out a flood of failures and says so, but nothing that succeeds", as
   await using world = await UndoWorld.start();
   const flood = Array.from({ length: 2_000 }, () => ["flushall", "wrongly"]);
   await world.redis.pipeline([...flood, ["flushall"]]).exec();
-  await expect.poll(() => world.lines.some((line) => "count" in line)).toBe(true);
-  const omitted = world.lines.reduce((sum, { count = 0 }) => sum + (count as number), 0);
-  expect(auditOf(world).length + omitted).toBe(2_001);
+  // A flood that outlasts a tick is reported in several lines.
+  const omitted = () => world.lines.reduce((sum, { count = 0 }) => sum + (count as number), 0);
+  await expect.poll(() => auditOf(world).length + omitted()).toBe(2_001);
+  expect(omitted()).toBeGreaterThan(0);
   expect(trailOf(world).at(-1)).toBe("redis|FLUSHALL|||ok");
 });
 

@@ -68,7 +68,7 @@ it("subscribers are disconnected if their member skips messages, not if it is on
   const redirected = await subscriberOf(follower, "__redis__:invalidate");
 
   await cluster.isolate(follower);
-  await writer.send("PUBLISH news late");
+  expect(await writer.send("PUBLISH news late")).toBeTypeOf("number");
   cluster.heal();
   const message = "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$4\r\nlate\r\n";
   expect(await subscriber.reads(message)).toBe(message);
