@@ -2,9 +2,9 @@
 
 import { silentLogger } from "../base/index.ts";
 import type { NodeStatus } from "../server/index.ts";
-import { freePorts } from "./free-ports.ts";
 import { Links } from "./links.ts";
 import { TestMember, type TestNodeOptions } from "./member.ts";
+import { reservePort } from "./reserved-ports.ts";
 
 const startAttemptsMax = 5;
 const leaderWaitMs = 20_000;
@@ -79,7 +79,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Ends all members at once and deletes their data. */
   async close(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.kill()));
+    await Promise.all(this.members.map((member) => member[Symbol.asyncDispose]()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -136,19 +136,18 @@ export async function startTestNode(options: TestNodeOptions = {}): Promise<Test
 }
 
 async function makeCluster(size: number, options: TestNodeOptions): Promise<TestCluster> {
-  const ports = await freePorts(2 * size);
-  const names = Array.from({ length: size }, (_, i) => `n${i + 1}`);
-  const peerPorts = ports.slice(size);
+  const places = await Array.fromAsync({ length: size }, async (_, i) => ({
+    name: `n${i + 1}`,
+    client: await reservePort(),
+    peer: await reservePort(),
+  }));
   const members = Object.fromEntries(
-    names.map((name, i) => [name, `http://127.0.0.1:${peerPorts[i]}`]),
+    places.map(({ name, peer }) => [name, `http://127.0.0.1:${peer.port}`]),
   );
-  const links = new Links(new Map(names.map((name, i) => [peerPorts[i] ?? 0, name])));
+  const links = new Links(new Map(places.map(({ name, peer }) => [peer.port, name])));
   const logger = options.logger ?? silentLogger;
   return new TestCluster(
-    names.map(
-      (name, i) =>
-        new TestMember({ name, clientPort: ports[i] ?? 0, members }, options, logger, links),
-    ),
+    places.map((place) => new TestMember({ ...place, members }, options, logger, links)),
     links,
   );
 }

@@ -5,6 +5,7 @@ import { configOf, type MemberServer, type NodeStatus, startServer } from "../se
 import { MemoryDisk } from "../storage/index.ts";
 import { type DynamoDbConfig, dynamoDbConfigOf } from "./dynamodb.ts";
 import type { Links } from "./links.ts";
+import type { ReservedPort } from "./reserved-ports.ts";
 
 /** Options for all members. */
 export interface TestNodeOptions {
@@ -21,7 +22,8 @@ export interface TestNodeOptions {
 /** The addresses of a member, and the first members of its cluster. */
 export interface MemberPlace {
   readonly name: string;
-  readonly clientPort: number;
+  readonly client: ReservedPort;
+  readonly peer: ReservedPort;
   readonly members: Readonly<Record<string, string>>;
 }
 
@@ -40,7 +42,7 @@ export class TestMember implements AsyncDisposable {
   /** Made by startTestCluster and startTestNode. */
   constructor(place: MemberPlace, options: TestNodeOptions, logger: Logger, links: Links) {
     this.name = place.name;
-    this.clientUrl = `http://127.0.0.1:${place.clientPort}`;
+    this.clientUrl = `http://127.0.0.1:${place.client.port}`;
     this.#place = place;
     this.#options = options;
     this.#logger = logger;
@@ -127,8 +129,10 @@ export class TestMember implements AsyncDisposable {
     await server?.stop();
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.kill();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
+    this.#place.client.release();
+    this.#place.peer.release();
   }
 
   async #cancelStart(): Promise<void> {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, it, onTestFinished } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
-import { freePorts } from "../../src/testing/free-ports.ts";
+import { freePorts } from "../support/ports.ts";
 import { temporaryDirectory } from "../storage/wal/wal-fixtures.ts";
 
 const key = btoa("secret");

@@ -4,7 +4,7 @@ import { createServer, Server } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { configOf } from "../../src/server/node-options.ts";
 import { checkPorts } from "../../src/server/port-check.ts";
-import { freePorts } from "../../src/testing/free-ports.ts";
+import { freePorts } from "../support/ports.ts";
 
 function check(host: string, port: number): Promise<void> {
   const config = configOf({ memory: true });
