@@ -12,7 +12,22 @@ const system = [
   "test/{chaos,conformance,examples,fuzz,maintenance,package,terminal}/**/*.test.ts",
   "test/{client/recipes,storage/etcd-snapshot}/**/*.test.ts",
 ];
-/** A system test whose client and member keep both cores busy. */
+/**
+ * Too much for the check of every change: other projects' tools and clients, command by command,
+ * and the largest sizes.
+ */
+const exhaustive = [
+  "test/{cluster/manual,conformance/tools}/**/*.test.ts",
+  "test/conformance/dynamodb/programs.test.ts",
+  "test/ctl/etcdctl-beside.system.test.ts",
+  "test/terminal/completion.test.ts",
+  "test/cluster/long-commands.test.ts",
+  "test/ctl/transfer/redis-import-large.system.test.ts",
+  "test/protocols/redis/large/a-million.system.test.ts",
+  "test/protocols/redis/**/{cold-keys,stream-backlog}.system.test.ts",
+  "test/storage/etcd-snapshot/large.test.ts",
+];
+/** An exhaustive test whose client and member keep both cores busy. */
 const busy = "test/client/sdk/busy-connection.test.ts";
 /** Members killed, stopped, added and removed. */
 const cluster = "test/cluster/**/*.test.ts";
@@ -85,10 +100,11 @@ export default defineConfig({
     projects: [
       // More workers than there are cores, as a rule: many tests wait for time to pass.
       group("unit", 0, 4, ["test/**/*.test.ts"], [...system, busy, cluster, installed]),
-      group("system", 1, 3, system, [installed]),
-      group("busy", 2, 1, [busy], []),
-      group("cluster", 3, 2, [cluster], []),
-      group("installed", 4, 1, [installed], []),
+      group("system", 1, 3, system, [...exhaustive, installed]),
+      group("cluster", 2, 2, [cluster], exhaustive),
+      group("exhaustive", 3, 2, exhaustive, []),
+      group("busy", 4, 1, [busy], []),
+      group("installed", 5, 1, [installed], []),
     ],
   },
 });

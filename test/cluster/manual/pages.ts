@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
 export const root: string = join(import.meta.dirname, "..", "..", "..");
-/** Has requirements.txt; .ci/run makes it. */
+/** Has requirements.txt; `.ci/run --all` makes it. */
 export const python: string = join(root, "build", "python", "bin", "python");
 
 /** The blocks of code below a heading. */
