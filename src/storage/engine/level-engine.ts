@@ -22,10 +22,11 @@ import {
   adviceToRejoin,
   offHeap,
   totalLength,
+  withAdvice,
 } from "../../base/index.ts";
 import { BatchLinks } from "./batch-links.ts";
 import { checksum } from "../checksum.ts";
-import { directorySizeBytes, errorCode, storageFailure } from "../durable-files.ts";
+import { directorySizeBytes, errorCode } from "../durable-files.ts";
 import type { BatchOperation, Engine, EngineView, ReadOptions, Row, ScanRange } from "./engine.ts";
 import {
   assertKeyIsFree,
@@ -47,7 +48,7 @@ import {
 } from "./engine-records.ts";
 import { GuardedDeletions } from "./level-deletions.ts";
 import { LevelLogs } from "./level-logs.ts";
-import { LevelReader, readFailure, readNewest, scanStored } from "./level-reader.ts";
+import { LevelReader, levelFailure, readNewest, scanStored } from "./level-reader.ts";
 import type { Database, StoredRow, ViewPoint } from "./level-reader.ts";
 import { RowReclaimer } from "./level-reclaim.ts";
 import { levelFiles } from "../needed-files.ts";
@@ -148,7 +149,7 @@ export async function openLevel(directory: string, options: ValueLogOptions): Pr
     const where = `the store in ${directory} cannot be trusted`;
     throw error instanceof CorruptionError
       ? new CorruptionError(`${where}: ${error.message}. ${adviceToRejoin}`, { cause: error })
-      : storageFailure(where, error);
+      : withAdvice(levelFailure(where, error));
   }
 }
 
@@ -177,7 +178,7 @@ async function openDatabase(directory: string, isNew: boolean): Promise<Database
     if (errorCode(cause) === "LEVEL_LOCKED") {
       throw new StoreLockedError(`the store in ${directory} is in use`, { cause });
     }
-    const failure = readFailure(`opening the store in ${directory}`, cause);
+    const failure = levelFailure(`opening the store in ${directory}`, cause);
     throw isNew || !isDecay(failure)
       ? failure
       : new CorruptionError(`${failure.message}. ${adviceToRejoin}`, { cause: failure });
@@ -286,7 +287,7 @@ class LevelEngine implements Engine {
       this.#checkUsable();
       await work();
     } catch (error) {
-      this.#failure ??= storageFailure(`writing to the store in ${this.#database.location}`, error);
+      this.#failure ??= levelFailure(`writing to the store in ${this.#database.location}`, error);
       throw this.#failure;
     } finally {
       end();
@@ -368,7 +369,7 @@ class LevelEngine implements Engine {
         wonBytes += await this.#rows.reclaim(reclaimed.rowBytes, writtenBytes);
       }
     } catch (error) {
-      throw readFailure(`reclaiming space in ${this.#database.location}`, error);
+      throw levelFailure(`reclaiming space in ${this.#database.location}`, error);
     } finally {
       this.#copier.end();
     }

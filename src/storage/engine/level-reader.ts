@@ -89,7 +89,7 @@ export class LevelReader implements EngineReader {
       }
       return await loadValues(this.#values, keys, found);
     } catch (error) {
-      throw readFailure(`reading the store in ${this.#database.location}`, error);
+      throw levelFailure(`reading the store in ${this.#database.location}`, error);
     } finally {
       release();
     }
@@ -112,7 +112,7 @@ export class LevelReader implements EngineReader {
       const loaded = this.#values.readSync(found.filter(isPointer), scratch);
       return loaded && withValues(keys, found, loaded);
     } catch (error) {
-      throw readFailure(`reading the store in ${this.#database.location}`, error);
+      throw levelFailure(`reading the store in ${this.#database.location}`, error);
     }
   }
 
@@ -239,7 +239,7 @@ export async function* scanStored(
     }
   } catch (error) {
     const from = bytesToHex(range.from);
-    throw readFailure(`scanning the store in ${database.location} from key ${from}`, error);
+    throw levelFailure(`scanning the store in ${database.location} from key ${from}`, error);
   } finally {
     await iterator.close();
   }
@@ -303,7 +303,8 @@ export function isPointer(found: Found | undefined): found is CheckedPointer {
   return found !== undefined && !(found instanceof Uint8Array);
 }
 
-export function readFailure(what: string, error: unknown): StorageError {
+/** Writes, too, fail of damage: once a merge of tables has met it. */
+export function levelFailure(what: string, error: unknown): StorageError {
   if (error instanceof StorageError) {
     return error;
   }
