@@ -7,6 +7,7 @@ import { adviceToRejoin, CorruptionError, utf8 } from "../../../src/base/index.t
 import type { BatchOperation } from "../../../src/storage/engine/engine.ts";
 import { GuardedDeletions } from "../../../src/storage/engine/level-deletions.ts";
 import { createLevelEngine, openLevel } from "../../../src/storage/engine/level-engine.ts";
+import type { Compactable } from "../../../src/storage/engine/level-reclaim.ts";
 import { temporaryDirectory } from "../wal/wal-fixtures.ts";
 
 const rows: BatchOperation[] = Array.from({ length: 2_000 }, (_, at) => ({
@@ -34,7 +35,7 @@ it("is reported as damage by a write", async () => {
   }
   const { database, engine } = await openLevel(path, {});
   await engine.write(rows, { sync: true });
-  await database.compactRange(utf8("key"), utf8("kez"));
+  await (database as unknown as Compactable).compactRange(utf8("key"), utf8("kez"));
   await expect(engine.write(rows, { sync: true })).rejects.toThrow(CorruptionError);
   await engine.close();
 });
