@@ -303,7 +303,7 @@ export function isPointer(found: Found | undefined): found is CheckedPointer {
   return found !== undefined && !(found instanceof Uint8Array);
 }
 
-/** Writes, too, fail of damage: once a merge of tables has met it. */
+/** Also for writes: LevelDB fails them once a background compaction has met a damaged block. */
 export function levelFailure(what: string, error: unknown): StorageError {
   if (error instanceof StorageError) {
     return error;
